@@ -20,6 +20,7 @@ const PREFIX: &str = "node/";
 
 #[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(default)]
+#[non_exhaustive]
 pub struct Memory {
     /// Nodes that are drifted or could be consolidated, and why they stay.
     pub kept: BTreeMap<String, Obstacle>,
@@ -49,6 +50,7 @@ pub(super) struct Booting {
 
 /// A node that is given up.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Removal {
     pub drain_began: Option<u64>,
     /// When the drain deletes the remaining pods.

@@ -34,6 +34,7 @@ use objects::labels::Labels;
 use objects::{Key, Kind, Name, Node};
 use protocol::custom::{CustomProcess, CustomSpec, Program};
 use protocol::scripted::{self, Again, End, Logged, Ran, Reconcile, Scripts};
+use protocol::setup::Setup;
 use serde_json::Value;
 
 /// The name of the process, and in the source of its events.
@@ -51,6 +52,7 @@ const WORKERS: usize = 100;
 
 /// What a label on a node tells the model. The real program learns the same from its cloud.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum Mark {
     /// The node differs from its NodePool, or has an old image.
     Drifted,
@@ -77,6 +79,7 @@ impl Mark {
 }
 
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Settings {
     pub pools: Vec<NodePool>,
     pub types: Vec<InstanceType>,
@@ -89,12 +92,27 @@ pub struct Settings {
     pub consolidates: bool,
     /// Time from the order of a machine to the start of its kubelet.
     pub boot: Duration,
-    pub seed: u64,
+    seed: u64,
     /// What the calendar says at the start of the simulation; see `Setup::calendar`. [ns]
-    pub calendar: i64,
+    calendar: i64,
 }
 
 impl Settings {
+    /// For a cluster without zones.
+    pub fn new(pools: Vec<NodePool>, types: Vec<InstanceType>, setup: &Setup) -> Self {
+        Settings {
+            pools,
+            types,
+            zones: BTreeSet::new(),
+            zone_keys: BTreeSet::new(),
+            labels: Labels::new(),
+            consolidates: true,
+            boot: Duration::from_secs(60),
+            seed: setup.seed.0,
+            calendar: setup.calendar,
+        }
+    }
+
     pub fn into_process(self) -> CustomProcess {
         let spec = CustomSpec {
             watches: Vec::new(),

@@ -208,7 +208,7 @@ impl Choices {
             let rules = Vec::from_iter(pool.requirements.iter().filter(|rule| **rule.key() == *key));
             let values = self.list_values(key, &rules);
             let combine = |labels: &Labels, value: &Option<Name>| {
-                let keys = self.zone_keys.iter().cloned().filter(|_| key == ZONE).chain([key.into()]);
+                let keys = self.zone_keys.iter().filter(|_| key == ZONE).cloned().chain([key.into()]);
                 labels.clone().into_iter().chain(keys.filter_map(|key| Some((key, value.clone()?)))).collect()
             };
             let all = variants.iter().flat_map(|labels| values.iter().map(|value| combine(labels, value)));

@@ -52,6 +52,7 @@ pub struct NodePool {
 
 /// Why a node is given up, with the names that budgets use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Cause {
     Empty,
     Drifted,
@@ -70,6 +71,7 @@ struct Budget {
 const DEFAULT_BUDGET: Budget = Budget { nodes: 10, is_percentage: true, causes: Vec::new(), window: None };
 
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum PoolError {
     UnknownField { path: String },
     Invalid { path: String, expected: &'static str },

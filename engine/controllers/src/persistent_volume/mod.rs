@@ -196,7 +196,9 @@ impl Controller for PersistentVolumeBinder {
                 inputs.left = SYNC;
             } else {
                 inputs.left = self.left(key, view);
-                inputs.place = topology::choose_place(claim, &class.api, view.setup, caches);
+                if inputs.left == Duration::ZERO {
+                    inputs.place = topology::choose_place(claim, &class.api, view.setup, caches);
+                }
             }
         }
         Some(inputs)

@@ -66,7 +66,7 @@ impl<'a> Edits<'a> {
         let kinds = ["Service", "PodDisruptionBudget", "HorizontalPodAutoscaler"];
         let namesakes = kinds.map(|kind| Subject { kind: kind.to_owned(), ..finding.who.clone() });
         // A budget that the finding blames is the likeliest cause, so it comes first.
-        let named = budgets(finding).into_iter().chain([finding.who.clone()]).chain(namesakes);
+        let named = budgets(finding).chain([finding.who.clone()]).chain(namesakes);
         let mut seen = BTreeSet::new();
         let mut objects = Vec::from_iter(named.filter(|who| self.0.contains_key(who) && seen.insert(who.clone())));
         if objects.is_empty() && self.0.len() <= SHOWN {

@@ -274,7 +274,7 @@ impl Cluster {
     /// What every answer about the cluster takes for granted, the most decisive first.
     pub fn assumed(&self) -> Vec<String> {
         let mut lines = Vec::from_iter(self.derived().map(str::to_owned));
-        lines.extend(self.derivation.iter().flat_map(|it| it.needs.iter().cloned()));
+        lines.extend(self.derivation.iter().flat_map(|it| &it.fitted_pools).flat_map(|pools| pools.needs.clone()));
         lines.extend(self.provisioning.assumed.iter().chain(self.observed.get().into_iter().flatten()).cloned());
         let start = format!("containers start as on a {} cluster", self.spec["profile"].as_str().unwrap_or("laptop"));
         if let Some(derivation) = &self.derivation {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use import::Saved;
-use import::derive::{Derived, Options, Pools, describe_needs, has_room_to_spare};
+use import::derive::{Derived, Options, Pools, has_room_to_spare};
 use inputs::files::UserFiles;
 use serde_json::{Value, json};
 use simulation::session::Overrides;
@@ -30,8 +30,6 @@ pub(crate) struct Derivation {
     /// The manifests and the nodes as the objects of a cluster, in which a question finds what it names.
     pub(crate) applied: Saved,
     pub(crate) line: String,
-    /// What answers depend on, if the nodes were made to fit.
-    pub(crate) needs: Vec<String>,
     /// The labels that nodes have only for the sake of a change: `disk=ssd`. A selector may be misspelt.
     pub(crate) new_labels: BTreeSet<String>,
 }
@@ -50,8 +48,8 @@ impl Derivation {
             count => Source::Manifests(count),
         };
         let applied = Saved { objects: derived.manifests.clone(), ..Saved::default() };
-        let (line, needs, new_labels) = Default::default();
-        let mut derivation = Derivation { derived, source, fitted_pools: None, applied, line, needs, new_labels };
+        let (line, new_labels) = Default::default();
+        let mut derivation = Derivation { derived, source, fitted_pools: None, applied, line, new_labels };
         derivation.fit(&[], spec)?;
         Ok(derivation)
     }
@@ -87,7 +85,6 @@ impl Derivation {
                     }
                     None => format!(": {pools}"),
                 };
-                self.needs = if count.is_none() { describe_needs(manifests, change) } else { Vec::new() };
                 self.fitted_pools = count.is_none().then_some(pools);
                 format!(
                     "the cluster is derived from the manifests{nodes}{provided}; `[[cluster.pools]]` in \
@@ -117,8 +114,7 @@ impl Derivation {
         let nodes = described_nodes(spec).expect("all of these nodes were described before");
         let applied = Saved { objects: derived.manifests.iter().cloned().chain(nodes).collect(), ..Saved::default() };
         let (line, new_labels) = (self.line.clone(), self.new_labels.clone());
-        let needs = self.needs.clone();
-        Derivation { derived, source: self.source, fitted_pools, applied, line, needs, new_labels }
+        Derivation { derived, source: self.source, fitted_pools, applied, line, new_labels }
     }
 }
 

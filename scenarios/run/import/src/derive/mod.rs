@@ -25,7 +25,6 @@ pub use self::change::Prepared;
 use self::expansion::Expansion;
 pub use self::manifest::template;
 use self::manifest::{id, is_cluster_wide, is_custom, listed, qualified, template_pointer};
-pub use self::needs::describe_needs;
 pub use self::nodes::Pools;
 pub use self::room::has_room_to_spare;
 pub use self::saved_pods::with_stand_ins;

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use objects::drivers::Reaches;
-use serde_json::Value;
+use super::demand::Demand;
 
-use super::demand::{Demand, list_sides};
+/// Less room than this is taken for granted: 1 CPU and 2 GiB. [1/1000]
+const SMALL: [i128; 2] = [1_000, 2_000];
 
-/// The lines for the workloads that `change` alters; without a change, for all of `manifests`.
-pub fn describe_needs(manifests: &[Value], change: &[&Value]) -> Vec<String> {
-    let sides = list_sides(manifests, change, &Reaches::new());
+/// The lines for the workloads that differ between two `sides`; with only one, for all of its workloads.
+pub(super) fn describe_needs(sides: &[Vec<Demand<'_>>]) -> Vec<String> {
+    let has_change = sides.len() > 1;
     let before = BTreeMap::from_iter(sides[0].iter().map(|demand| (&demand.name, demand)));
     let workloads = sides.iter().last().into_iter().flatten().filter(|it| it.pods > 0 && !it.is_daemon);
 
@@ -17,7 +17,7 @@ pub fn describe_needs(manifests: &[Value], change: &[&Value]) -> Vec<String> {
     let mut all: Vec<(&Demand<'_>, bool, u64)> = Vec::new();
     for demand in workloads {
         match before.get(&demand.name) {
-            _ if change.is_empty() => all.push((demand, demand.must_surge, 1)),
+            _ if !has_change => all.push((demand, demand.must_surge, 1)),
             None => all.push((demand, false, demand.pods)),
             Some(old) if old.template != demand.template || old.pods < demand.pods => {
                 let surges = demand.must_surge && old.template != demand.template;
@@ -36,10 +36,13 @@ pub fn describe_needs(manifests: &[Value], change: &[&Value]) -> Vec<String> {
         format!("{} needs {} nodes, as its pods cannot share one", subject(one.0, one.1), count_nodes(&one))
     });
 
-    let largest = all.iter().rev().filter(|(.., more)| *more > 0).max_by_key(|(demand, ..)| measure(demand));
+    let is_notable = |(demand, _, more): &&(&Demand<'_>, bool, u64)| {
+        measure(demand).into_iter().zip(SMALL).any(|(each, small)| each * i128::from(*more) >= small)
+    };
+    let largest = all.iter().rev().filter(is_notable).max_by_key(|(demand, ..)| measure(demand));
     let largest = largest.and_then(|(demand, surges, more)| {
         let pods = if *more == 1 { "one more pod".to_owned() } else { format!("{more} more pods") };
-        let who = if change.is_empty() { format!("moving a pod of {}", demand.name) } else { subject(demand, *surges) };
+        let who = if has_change { subject(demand, *surges) } else { format!("moving a pod of {}", demand.name) };
         Some(format!("{who} needs room for {pods} of {}", describe_size(demand)?))
     });
     widest.into_iter().chain(largest).map(|line| format!("{line}; the derived nodes were made to allow that")).collect()

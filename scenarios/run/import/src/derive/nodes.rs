@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::demand::{Amounts, Demand, Rule, list_sides};
 use super::manifest::listed;
+use super::needs::describe_needs;
 
 /// Names for the zones that the manifests do not name.
 const ZONES: [&str; 3] = ["a", "b", "c"];
@@ -40,6 +41,8 @@ pub struct Pools {
     zones: Vec<String>,
     topologies: BTreeSet<String>,
     drivers: Reaches,
+    /// What an answer depends on, if the nodes were made to fit.
+    pub needs: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -67,7 +70,9 @@ impl Pools {
             zones.extend((zones.len() < ZONES.len()).then(|| zone.to_owned()));
         }
         let topologies = all().flat_map(|it| it.topologies.clone()).chain([ZONE.to_owned()]).collect();
-        let mut pools = Pools { pools: Vec::new(), zones: Vec::from_iter(zones), topologies, drivers: drivers.clone() };
+        let needs = if count.is_none() { describe_needs(&sides) } else { Vec::new() };
+        let mut pools =
+            Pools { pools: Vec::new(), zones: Vec::from_iter(zones), topologies, drivers: drivers.clone(), needs };
 
         pools.make_room(&sides, count);
         if pools.pools.is_empty() {

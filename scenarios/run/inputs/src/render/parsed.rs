@@ -1,8 +1,7 @@
 //! The texts that were parsed so far, and the kustomizations that were built. A change leaves most of them as they are.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::rc::Rc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use kubectl::Kustomized;
 use serde_json::Value;
@@ -14,7 +13,7 @@ pub(super) type Documents = Result<Vec<(usize, Value)>, (usize, String)>;
 
 /// A copy shares its content.
 #[derive(Clone, Default)]
-pub(super) struct Parsed(Rc<RefCell<Content>>);
+pub(super) struct Parsed(Arc<Mutex<Content>>);
 
 #[derive(Default)]
 struct Content {
@@ -23,8 +22,12 @@ struct Content {
 }
 
 impl Parsed {
+    fn lock(&self) -> MutexGuard<'_, Content> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     pub fn parse(&self, text: &str) -> Documents {
-        self.0.borrow_mut().texts.entry(digest([text])).or_insert_with(|| import::documents(text)).clone()
+        self.lock().texts.entry(digest([text])).or_insert_with(|| import::documents(text)).clone()
     }
 
     /// Keeps what one revision has built until the other asks for it. `inputs` stands for all that the build reads.
@@ -33,12 +36,12 @@ impl Parsed {
         inputs: Digest,
         build: impl FnOnce() -> Result<Vec<Kustomized>, E>,
     ) -> Result<Vec<Kustomized>, E> {
-        if let Some(built) = self.0.borrow_mut().builds.remove(&inputs) {
+        if let Some(built) = self.lock().builds.remove(&inputs) {
             return Ok(built);
         }
         let built = build()?;
-        if Rc::strong_count(&self.0) > 1 {
-            self.0.borrow_mut().builds.insert(inputs, built.clone());
+        if Arc::strong_count(&self.0) > 1 {
+            self.lock().builds.insert(inputs, built.clone());
         }
         Ok(built)
     }

@@ -19,8 +19,18 @@ use crate::spec::{self, images};
 type Keys = Map<String, Value>;
 
 /// Maps of which a script replaces only the entries that it has.
-const MERGED: [&str; 9] =
-    ["api_server", "control_plane", "etcd", "image_sizes", "images", "kubelet", "network", "operators", "storage"];
+const MERGED: [&str; 10] = [
+    "api_server",
+    "control_plane",
+    "etcd",
+    "image_sizes",
+    "images",
+    "karpenter",
+    "kubelet",
+    "network",
+    "operators",
+    "storage",
+];
 /// Keys that describe the nodes, as a saved cluster does.
 const OF_NODES: [&str; 6] = ["nodes", "cpu", "memory", "pools", "like", "control_plane"];
 /// Keys, each with one without which it is an error.

@@ -72,14 +72,15 @@ impl Drains {
     pub fn begin(session: &mut Session, nodes: &[&str], spec: DrainSpec) -> Self {
         let mut pods = BTreeMap::new();
         for node in nodes {
-            session.observer.watch_drain(node);
-            session.observer.begin_drain(node, session.now());
+            let earlier = pods.len();
             for key in session.observer.pods_on(node) {
                 let observed = session.observer.pod(&key);
                 if !session.observer.owner_of(observed).is_per_node() {
                     pods.insert(key, observed.pod().meta.uid);
                 }
             }
+            session.observer.watch_drain(node, pods.len() - earlier);
+            session.observer.begin_drain(node, session.now());
         }
 
         let earlier = session.following.unevicted.len();

@@ -16,8 +16,6 @@ use super::keys::{INSTANCE_TYPE, KARPENTER};
 use super::{flag, items, known, label, like, node, text, time};
 use crate::clouds;
 
-/// Time until the kubelet of a new machine starts.
-const BOOT: Duration = Duration::from_secs(60);
 /// Taints that tell of a node's state, not of its pool.
 const STATES: [&str; 2] = ["node.kubernetes.io/", "karpenter.sh/"];
 
@@ -86,18 +84,16 @@ pub(super) fn join(value: Option<&Value>, saved: Option<&Saved>, setup: &mut Set
     }
 
     let find_label = |key: &str| nodes.iter().find_map(|(_, labels)| Some((key.into(), labels.get(key)?.clone())));
-    let boot = map.get("boot").map(|boot| time("boot", boot)).transpose().map_err(Key)?;
-    let settings = Settings {
-        pools: pools.into_values().collect(),
-        types: types.into_values().collect(),
-        zones: nodes.iter().filter_map(|(_, labels)| Some(clouds::zone(labels)?.1.clone())).collect(),
-        zone_keys,
-        labels: [REGION, REGION_BETA].into_iter().filter_map(find_label).collect(),
-        consolidates: !map.contains_key("consolidation") || flag(map, "consolidation").map_err(Key)?,
-        boot: boot.map_or(BOOT, Duration::from_nanos),
-        seed: setup.seed.0,
-        calendar: setup.calendar,
-    };
+    let mut settings = Settings::new(pools.into_values().collect(), types.into_values().collect(), setup);
+    settings.zones = nodes.iter().filter_map(|(_, labels)| Some(clouds::zone(labels)?.1.clone())).collect();
+    settings.zone_keys = zone_keys;
+    settings.labels = [REGION, REGION_BETA].into_iter().filter_map(find_label).collect();
+    if map.contains_key("consolidation") {
+        settings.consolidates = flag(map, "consolidation").map_err(Key)?;
+    }
+    if let Some(boot) = map.get("boot") {
+        settings.boot = Duration::from_nanos(time("boot", boot).map_err(Key)?);
+    }
     setup.custom.push(settings.into_process());
     Ok(())
 }

@@ -10,14 +10,17 @@ use super::{Nanos, ObservedPod, Observer, obstacles};
 pub struct WatchedDrain {
     pub watched_since: Nanos,
     pub began: Option<Nanos>,
+    /// The number of pods that have yet to leave. Those that come to the node after its drain do not count.
+    remaining: usize,
     /// The workload of the last pod that has left, and when.
     pub last: Option<(usize, Nanos)>,
 }
 
 impl Observer {
-    /// From now on, notes the pods that leave a node.
-    pub fn watch_drain(&mut self, node: &str) {
-        self.drains.insert(node.to_owned(), WatchedDrain { watched_since: self.now(), began: None, last: None });
+    /// Notes the next `pods` pods that leave a node.
+    pub fn watch_drain(&mut self, node: &str, pods: usize) {
+        let drain = WatchedDrain { watched_since: self.now(), began: None, remaining: pods, last: None };
+        self.drains.insert(node.to_owned(), drain);
     }
 
     pub fn begin_drain(&mut self, node: &str, at: Nanos) {
@@ -27,7 +30,8 @@ impl Observer {
     pub(super) fn note_departure(&mut self, observed: &ObservedPod) {
         let is_per_node = self.owner_of(observed).is_per_node();
         let node = observed.pod().node.as_deref().filter(|_| !is_per_node && observed.pod().meta.deleting());
-        if let Some(drain) = node.and_then(|node| self.drains.get_mut(node)) {
+        if let Some(drain) = node.and_then(|node| self.drains.get_mut(node)).filter(|drain| drain.remaining > 0) {
+            drain.remaining -= 1;
             drain.last = Some((observed.workload, self.account.end));
         }
     }
