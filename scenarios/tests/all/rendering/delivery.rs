@@ -18,7 +18,8 @@ fn a_plugin_that_decrypts_and_an_encrypted_file_are_left_out() {
 #[test]
 fn a_missing_resource_spoils_only_its_own_layer() {
     let patch = "{patch: '{apiVersion: apps/v1, kind: Deployment, metadata: {name: NAME}, spec: {replicas: 5}}'}";
-    let layer = format!("{{resources: [cart.yaml, 'https://a.invalid/db.yaml'], patches: [{patch}]}}");
+    let edits = format!("patches: [{patch}], replicas: [{{name: NAME, count: 2}}]");
+    let layer = format!("{{resources: [cart.yaml, 'https://a.invalid/db.yaml'], {edits}}}");
     let folder = with_commit(&[
         ("all/kustomization.yaml", "resources: [db, web.yaml]"),
         ("all/web.yaml", &deployment("web", "3")),

@@ -130,13 +130,15 @@ impl<'a> Layers<'a> {
         }
 
         let mut kept = whole.clone();
-        PATCHES.iter().for_each(|field| kept[field] = json!([]));
+        // A count of replicas names its target as a patch does.
+        let fields = || PATCHES.into_iter().chain(["replicas"]);
+        fields().for_each(|field| kept[field] = json!([]));
         if !builds(&kept) {
             // kustomize refuses a kustomization without any setting.
             builds(&json!({"namePrefix": "none-", "resources": []}));
             return false;
         }
-        for field in PATCHES {
+        for field in fields() {
             for patch in list(&whole[field], "") {
                 let mut more = kept.clone();
                 more[field].as_array_mut().expect("it was set to a list").push(patch.clone());
