@@ -1,9 +1,9 @@
 //! The tables of a report.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use verdict::text::{names, what};
-use verdict::{Exposure, Subject};
+use verdict::{Exposure, Level, Subject};
 use wavetank_reports::Align;
 
 use super::blocks::{Cell, Shade, Table};
@@ -23,6 +23,8 @@ pub(super) fn tabulate_harm(entries: &[&Entry], check: &Check) -> Table {
     let entries = Vec::from_iter(entries.iter().copied().filter(|entry| !has_usual || is_usual(entry)));
     let kinds = Vec::from_iter(words::every_kind().filter(|kind| entries.iter().any(|it| it.kinds.contains(kind))));
     let worst = Worst::of(&check.survey);
+    let blocking = entries.iter().rev().filter(|entry| entry.level == Some(Level::Blocked));
+    let blocking = BTreeMap::from_iter(blocking.map(|entry| (&entry.who, entry.meaning)));
 
     let to_row = |first: &&Entry| {
         let address = name_address(first);
@@ -30,7 +32,10 @@ pub(super) fn tabulate_harm(entries: &[&Entry], check: &Check) -> Table {
         let detail = Vec::from_iter(workload.into_iter().chain(name_callers(first))).join(", ");
 
         let cells = kinds.iter().map(|kind| worst.to_cell(&first.who, *kind));
-        let reason = Cell { text: first.meaning.to_owned(), detail: summarize_remedy(first), shade: None };
+        // A blocked drain has another cause than the outage beside it.
+        let blocking = blocking.get(&first.who).filter(|meaning| **meaning != first.meaning);
+        let text = Vec::from_iter([first.meaning].into_iter().chain(blocking.copied())).join("; ");
+        let reason = Cell { text, detail: summarize_remedy(first), shade: None };
         [Cell { text: address, detail, shade: None }].into_iter().chain(cells).chain([reason]).collect()
     };
     let mut seen = BTreeSet::new();
