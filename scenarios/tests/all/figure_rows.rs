@@ -229,3 +229,31 @@ fn a_back_off_that_two_rows_show_counts_once() {
         chart(#{ rows: ["web", "containers"], notes: [#{ at: "each back-off", text: "here" }] });"#;
     assert_eq!(draws("once", script, &[]).matches("|here").count(), 1);
 }
+
+#[test]
+fn a_label_counts_deleted_objects_and_not_the_requests() {
+    let script = r#"cluster(#{ nodes: 2 });
+        kubectl("create deployment shop --image=nginx:1.27 --replicas=2");
+        kubectl("rollout status deployment/shop");
+        let held = pods()[0].name;
+        kubectl(`patch pod ${held} -p '{"metadata":{"finalizers":["example.com/archive"]}}'`);
+        mark("delete");
+        kubectl("delete deployment shop --cascade=foreground --wait=false");
+        run_for("15s");
+        kubectl(`patch pod ${held} --type=json -p '[{"op":"remove","path":"/metadata/finalizers"}]'`);
+        run_for("5s"); chart();"#;
+    let texts = draws("deleted-twice", script, &["1 ReplicaSet"]);
+    assert!(!texts.contains("2 ReplicaSets"), "{texts}");
+}
+
+#[test]
+fn a_controller_whose_watch_expires_is_not_said_to_restart() {
+    let script = r#"cluster(#{ nodes: 1 });
+        controller("mirror", #{ watch: "configmaps", reconcile: |key, cache, api| {} });
+        run_for("10s");
+        let fault = watch_drop("controller/mirror", "5s", "expire");
+        run_for("6s");
+        fault.end();
+        run_for("15s"); chart();"#;
+    draws("no-restart", script, &["afterwards it writes nothing"]);
+}

@@ -1,13 +1,13 @@
 //! What controllers, schedulers and kubelets did to objects: their successful writes, without status updates and
 //! retries, and the two failures that a user sees in events, FailedCreate and FailedScheduling.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use objects::Kind;
+use objects::{Key, Kind};
 use protocol::client::Agent;
 use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
-use protocol::trace::note::PodStep;
+use protocol::trace::note::{Change, PodStep};
 use protocol::trace::{Note, What};
 use trace_file::jsonl::agent_name;
 
@@ -17,6 +17,8 @@ use crate::lesson::words::{count, noun};
 
 /// Limit on the entries of one deed. Beyond it, neighbours are joined.
 const ENTRIES: usize = 4_000;
+/// Limit on the deleted objects that are remembered.
+const ENDED: usize = 20_000;
 /// All members of etcd as one actor.
 pub(in crate::lesson) const ETCD: Agent = Agent::Etcd(u8::MAX);
 
@@ -85,11 +87,21 @@ pub(in crate::lesson) struct Done {
 #[derive(Default)]
 pub(super) struct Reader {
     done: BTreeMap<(Agent, Deed, Kind), Vec<(Period, usize)>>,
+    /// Who has asked for the end of each object. An object with a finalizer or a grace period may be asked again.
+    ended_by: BTreeMap<(Kind, Key), BTreeSet<Agent>>,
 }
 
 impl Reader {
     pub fn take(&mut self, at: u64, note: &Note) {
-        let Some((kind, _)) = &note.object else { return };
+        let Some(object @ (kind, _)) = &note.object else { return };
+        if let What::Committed { change, .. } = &note.what
+            && let Change::Created
+            | Change::Node { created: true, .. }
+            | Change::Pod { created: true, .. }
+            | Change::Workload { created: true, .. } = change
+        {
+            self.ended_by.remove(object);
+        }
         let (by, deed, kind) = match &note.what {
             What::Reply { to, verb, subresource, code, .. } if *code < 400 && stores(*verb, *subresource, *kind) => {
                 match deed(*to, *verb, *subresource, *kind) {
@@ -108,6 +120,9 @@ impl Reader {
             What::Event { reason, .. } if &**reason == "Evicted" => (note.by, Deed::Evicts, Kind::Pod),
             _ => return,
         };
+        if matches!(deed, Deed::Deletes | Deed::Evicts) && !self.note_end(object, by) {
+            return;
+        }
         let by = if matches!(by, Agent::Kubelet(_)) { Agent::Kubelet(0) } else { by };
         let times = self.done.entry((by, deed, kind)).or_default();
         times.push(((at, at), 1));
@@ -118,6 +133,14 @@ impl Reader {
             let recent = times.split_off(ENTRIES / 2);
             *times = times.chunks(2).map(join).chain(recent).collect();
         }
+    }
+
+    /// Returns whether it is the first request of `by` for the end of this object.
+    fn note_end(&mut self, object: &(Kind, Key), by: Agent) -> bool {
+        if self.ended_by.len() >= ENDED {
+            self.ended_by.clear();
+        }
+        self.ended_by.entry(object.clone()).or_default().insert(by)
     }
 
     pub fn finish(self, setup: &Setup) -> Vec<Actor> {

@@ -409,7 +409,8 @@ impl Hit<'_> {
         });
         let (texts, acted): (Vec<String>, Vec<u32>) = each.take(3).unzip();
         let weight = 64 + acted.iter().sum::<u32>() + self.group.len().min(3) as u32;
-        Some(self.finding(&format!("after the restart {}", texts.join(", ")), weight, back))
+        let when = if self.first.kind == Some(FaultKind::Down) { "after the restart" } else { "afterwards" };
+        Some(self.finding(&format!("{when} {}", texts.join(", ")), weight, back))
     }
 
     fn watches(&self) -> Option<Finding> {
