@@ -11,10 +11,10 @@ use super::error::CommandError;
 /// The folders that a script may read besides its own, and the programs that may start.
 #[derive(Debug, Args)]
 pub(super) struct AllowRead {
-    /// Allow reading this folder through symlinks, and from Markdown pages inside it; may be repeated
+    /// Allow reading the files in this folder through symlinks, and from any lesson inside the folder; may be repeated
     #[arg(long, value_name = "DIR")]
     allow_read: Vec<PathBuf>,
-    /// Allow running these programs from the PATH to render manifests: helm, kustomize
+    /// Allow wavetank to run these programs from your PATH to render manifests: helm, kustomize
     #[arg(long, value_name = "A,B,…", value_delimiter = ',', value_parser = program)]
     allow_run: Vec<Program>,
 }

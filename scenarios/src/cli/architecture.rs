@@ -68,9 +68,9 @@ pub(super) fn warn_of_stale(pattern: &str, written: &[PathBuf]) {
         frames.map(|name| written[0].with_file_name(name)).filter(|path| !written.contains(path)).collect();
     let Some(first) = stale.first().map(|path| path.display()) else { return };
     write_stderr(&match stale.len() - 1 {
-        0 => format!("warning: {first} is no frame of this chart; it may be left from an earlier one"),
+        0 => format!("warning: {first} is not a frame of this chart; it may be left over from an earlier chart"),
         more => format!(
-            "warning: {first} and {more} more are no frames of this chart; they may be left from an earlier one"
+            "warning: {first} and {more} more are not frames of this chart; they may be left over from an earlier chart"
         ),
     });
 }

@@ -21,7 +21,7 @@ pub(super) use self::sides::{Environment, Inputs, Named};
 use super::allow_read::AllowRead;
 use super::chart_values::ChartValues;
 use super::error::{CommandError, CommandResult, ErrorKind};
-use super::mix_ups::{expect_manifests, hints_for_scripts};
+use super::mix_ups::{expect_manifests, hint_for_chart_file, hints_for_scripts};
 use super::run::clock;
 use super::seeds::note_count;
 use super::signals;
@@ -37,14 +37,14 @@ const REPORTED: u64 = 30;
 /// What the files of a cluster do not say.
 #[derive(Debug, Args)]
 pub(super) struct ClusterOptions {
-    /// Your KubeSchedulerConfiguration
+    /// File with the KubeSchedulerConfiguration of your cluster
     #[arg(long, value_name = "FILE")]
     pub scheduler: Option<PathBuf>,
-    /// Run the cluster autoscaler, with these limits for all workers or for a pool of nodes; may be repeated. `off`
-    /// disables it, and Karpenter too
+    /// Simulate the cluster autoscaler with these node counts, for all workers or for one pool of nodes; may be
+    /// repeated. `off` disables both the cluster autoscaler and Karpenter
     #[arg(long, value_name = "[POOL=]MIN..MAX", value_parser = group)]
     autoscaler: Vec<Option<Group>>,
-    /// Number of nodes, if the files are manifests without any
+    /// Number of nodes to simulate, if the files are manifests that contain no nodes
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=20_000))]
     nodes: Option<u64>,
     #[command(flatten)]
@@ -63,7 +63,8 @@ pub(super) struct Origin {
 
 impl ClusterOptions {
     /// Finds the project of the first of the `named` files; for none, or for a pipe, that of the working directory.
-    pub fn origin(&self, named: &[PathBuf]) -> Result<Origin, CommandError> {
+    /// `example` is a command line that names a cluster, for the error if there is none.
+    pub fn origin(&self, named: &[PathBuf], example: &str) -> Result<Origin, CommandError> {
         expect_manifests(named)?;
         let files = UserFiles::real();
         let folder = match named.first() {
@@ -73,7 +74,7 @@ impl ClusterOptions {
         };
         let origin = self.origin_in(folder, named)?;
         if origin.paths.is_empty() {
-            return Err(missing_cluster());
+            return Err(missing_cluster(example));
         }
         Ok(origin)
     }
@@ -117,7 +118,8 @@ impl ClusterOptions {
         let saved = if paths.is_empty() || !rendered.unrendered.is_empty() {
             rendered.saved()?
         } else {
-            rendered.whole().map_err(|error| CommandError::from(error).with_hints(hints_for_scripts(&paths[0])))?
+            let hints = || hints_for_scripts(&paths[0]).into_iter().chain(hint_for_chart_file(&paths[0]));
+            rendered.whole().map_err(|error| CommandError::from(error).with_hints(hints()))?
         };
         let mut keys = project.cluster_around(&saved);
         // A printed script reads the files again.
@@ -126,7 +128,7 @@ impl ClusterOptions {
 
         let autoscaler = match self.autoscaler.iter().cloned().collect::<Option<Vec<Group>>>() {
             None if self.autoscaler.len() > 1 => {
-                return Err(CommandError::user("`--autoscaler off` excludes other limits"));
+                return Err(CommandError::user("`--autoscaler off` cannot be combined with another --autoscaler"));
             }
             None => Autoscaler::Off,
             Some(groups) if groups.is_empty() => Autoscaler::AsSaved,
@@ -160,8 +162,10 @@ impl Origin {
         let shared = charts.iter().filter(|chart| changed.contains(&files.resolved(chart))).count();
         let has_values = !options.values.is_empty() || !options.set.is_empty();
         if has_values && (1..charts.len()).contains(&shared) {
-            let message = "the change names only some of the cluster's charts, so it is not clear which get the values";
-            return Err(CommandError::user(message).with_hint("name the same charts for both"));
+            let message = "the change names only some of the cluster's charts, so it is unclear which get --values";
+            return Err(
+                CommandError::user(message).with_hint("name the same charts for the cluster and for the change")
+            );
         }
 
         let mut options = options.clone();
@@ -176,9 +180,8 @@ impl Origin {
     }
 }
 
-fn missing_cluster() -> CommandError {
-    let how = "name them, as in `check FILE` or `what-if --cluster FILE`, \
-               or set `from` below [cluster] in wavetank.toml";
+fn missing_cluster(example: &str) -> CommandError {
+    let how = format!("name them, as in `wavetank {example}`, or set `from` below [cluster] in wavetank.toml");
     CommandError::user("manifests or a saved cluster are required")
         .with_hint(how)
         .with_hint("`wavetank new shop --template sample-cluster` writes a cluster to try")

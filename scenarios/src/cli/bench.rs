@@ -22,11 +22,11 @@ use super::error::{CommandError, CommandResult, ErrorKind};
 use super::run::clock;
 use super::{CRASHED, FINE, print};
 
-/// Measure how fast this machine simulates clusters
+/// The arguments of `wavetank bench`.
 #[derive(Debug, Args)]
 #[command(after_help = help())]
 pub(super) struct BenchArgs {
-    /// Benchmarks to run, from the list below [default: all but the slow ones]
+    /// Benchmarks to run; --help lists them [default: all except the slow ones]
     #[arg(value_name = "BENCHMARK", hide_possible_values = true, value_parser = WORKLOADS.map(|one| one.name))]
     workloads: Vec<String>,
     /// Print the results as JSON
@@ -187,19 +187,19 @@ const WORKLOADS: [Workload; 21] = [
     },
     Workload {
         name: "change-300",
-        what: "the same change among 300",
+        what: "check of a new image for one of 300 such Deployments",
         work: Work::Question(Question::Change, 300),
         long: false,
     },
     Workload {
         name: "change-3000",
-        what: "the same change among 3,000",
+        what: "check of a new image for one of 3,000 such Deployments",
         work: Work::Question(Question::Change, 3_000),
         long: false,
     },
     Workload {
         name: "services-300",
-        what: "check of those 300, without a change",
+        what: "check of 300 such Deployments, without a change",
         work: Work::Question(Question::Services, 300),
         long: false,
     },

@@ -17,39 +17,39 @@ use super::figure;
 use super::which_run::WhichRun;
 use super::{FINE, print};
 
-/// Draw a chart of a run for a slide or a page
+/// The arguments of `wavetank chart`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Without --kind, the chart shows the main events of the run, and its title summarises them. To choose rows, brackets and notes, save what --describe prints, edit it, and draw it with --figure.
+Without --kind, the chart shows the main events of the run, and its title summarises them. To choose the rows, \
+brackets and notes yourself, save the output of --describe in a file, edit the file, and pass it to --figure.
 
 Kinds:
-  timeline   what each component did, and the state of each pod
-  cascade    causes and effects, from a command to a running pod
-  waterfall  the same steps on a time axis
-  pods       the state of each pod, by node, workload or version
-  replicas   desired, existing and ready pods of each workload
-  nodes      what pods request of each node: CPU and memory, or their number
-  queues     the lengths of queues, such as the scheduler's
-  losses     requests that were lost
-  series     measured quantities of etcd, the API server and traffic
-  cluster    zones, nodes and pods at one moment, or before and after
-  owners     owners and what they own
-  scheduling why the scheduler chose a node: filter, score, bind
-  sequence   the messages between chosen participants
-  stages     how far requests get in the API server, from authentication to etcd
-  architecture
-             the components, with requests, watch events and writes moving between them, step by step
+  timeline      what each component did, and the state of each pod
+  cascade       the chain of causes and effects from a command to a running pod
+  waterfall     the steps of that chain, as bars on a time axis
+  pods          the state of each pod, grouped by node, workload or version
+  replicas      the desired, existing and ready pods of each workload
+  nodes         the CPU and memory that pods request on each node, or the number of pods
+  queues        the lengths of queues, such as the scheduler's
+  losses        the requests that were lost
+  series        metrics of etcd, the API server and traffic over time
+  cluster       zones, nodes and pods at one moment, or before and after a change
+  owners        the objects that own other objects, such as a Deployment and its ReplicaSets
+  scheduling    why the scheduler chose a node: filter, score, bind
+  sequence      the messages between the participants that you choose
+  stages        how far requests get in the API server, from authentication to etcd
+  architecture  an animation of requests, watch events and writes between the components
 
-On a slide of 13.33 inches, all text is at least 14 pt.
+On a slide that is 13.33 inches wide, all text is at least 14 pt.
 
 Examples:
-  wavetank chart
+  wavetank chart                            draw the main events of the latest run
+  wavetank chart --run my-lab --kind cascade -o cascade.pdf
+  wavetank chart --of pod/web-0 -o web-0.png
   wavetank chart --describe > figure.toml
   wavetank chart --figure figure.toml --steps -o slides/step.svg
-  wavetank chart --run my-lab --kind cascade -o cascade.pdf
   wavetank chart --kind pods --by version --from \"the update\" --size half-slide -o update.svg
   wavetank chart --kind cluster --at drain --at end -o drain.svg
-  wavetank chart --of pod/web-0 --dark -o web-0.png
   wavetank chart --kind architecture -o cluster.svg -o cluster.gif
   wavetank chart --kind architecture --frames -o slides/step.png")]
 pub(super) struct ChartArgs {
@@ -58,73 +58,76 @@ pub(super) struct ChartArgs {
     /// Older spelling of --run
     #[arg(value_name = "RUN", hide = true, conflicts_with = "run")]
     older_run: Option<PathBuf>,
-    /// TOML file that describes the figure; other options replace its keys
+    /// TOML file that describes the figure. Options on the command line override its keys
     #[arg(long, value_name = "FILE")]
     figure: Option<PathBuf>,
-    /// Print the description of the figure instead of drawing it
+    /// Print the description of the figure as TOML, instead of drawing the figure
     #[arg(long, conflicts_with = "output")]
     describe: bool,
-    /// Print the figure's labels as a table for wavetank.toml, to translate them
+    /// Print the figure's labels as a table for wavetank.toml, where you can translate them
     #[arg(long, conflicts_with_all = ["output", "describe"])]
     words: bool,
-    /// What to draw [default: the main events; timeline with --detail high; cascade with --of]
+    /// What to draw, such as timeline, pods, cluster or architecture; --help lists all kinds [default: the main events;
+    /// timeline with --detail high; cascade with --of]
     #[arg(long, short, value_name = "KIND", value_parser = AnyKind::parse)]
     kind: Option<AnyKind>,
-    /// Title of the chart; an empty one leaves it out [default: a summary of the run]
+    /// Title of the figure; "" leaves the title out [default: a summary of the run]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
-    /// Line below the title [default: a further result of the run]
+    /// Line below the title [default: another result of the run]
     #[arg(long, value_name = "TEXT")]
     subtitle: Option<String>,
-    /// First moment: a time such as 12s, the text of a mark, or an event [default: the first command, mark or fault]
+    /// Where the chart starts: a time such as 12s, the text of a `mark(…)` in the script, or an event [default: the
+    /// first command, mark or fault]
     #[arg(long, value_name = "TIME|MARK")]
     from: Option<String>,
-    /// Last moment [default: when the cluster is idle]
+    /// Where the chart ends [default: when the cluster is idle]
     #[arg(long, value_name = "TIME|MARK")]
     to: Option<String>,
-    /// The moment that the time axis calls zero [default: the first mark]
+    /// The moment that is 0 on the time axis [default: the first mark]
     #[arg(long, value_name = "TIME|MARK")]
     zero: Option<String>,
-    /// For cluster and owners: the moment to show; repeat it for before and after [default: the end]
+    /// For the kinds cluster and owners: the moment to show; give --at twice for before and after [default: the end of
+    /// the run]
     #[arg(long, value_name = "TIME|MARK")]
     at: Vec<String>,
 
-    /// Rows to show, by their names or a part of them; for sequence, the participants; for nodes also cpu,
-    /// memory, pods
+    /// Rows to show, by their names or a part of their names. For the kind sequence, name the participants. For the
+    /// kind nodes, you can also name cpu, memory or pods
     #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
     lanes: Vec<String>,
-    /// Only one object and what belongs to it: pod/web-0, deployment/web or shop:deployment/web
+    /// Show only this object and what belongs to it: pod/web-0, deployment/web or shop:deployment/web
     #[arg(long, value_name = "KIND/NAME")]
     of: Option<String>,
     /// Namespace of the object; needed only if several namespaces have an object of that name
     #[arg(long, short, value_name = "NAME")]
     namespace: Option<String>,
-    /// Group pods by node, zone, workload or version [default: what shows the change]
+    /// Group pods by node, zone, workload or version [default: the grouping that shows the change best]
     #[arg(long, value_name = "GROUP")]
     by: Option<PodGrouping>,
     /// Colour pods by state, version or workload
     #[arg(long, value_name = "MEANING", value_parser = figure_text::colors)]
     colors: Option<Colors>,
-    /// How much to show: low, normal (what fits) or high (everything, in a taller chart) [default: normal]
+    /// How much to show: low, normal (as much as fits) or high (everything, in a taller chart) [default: normal]
     #[arg(long, value_name = "LEVEL", value_parser = chart_request::detail)]
     detail: Option<Detail>,
-    /// Light text on a dark background
+    /// Draw light text on a dark background
     #[arg(long)]
     dark: bool,
-    /// Where the chart will appear: slide, half-slide, page or column [default: slide]
+    /// Where the figure will appear: slide, half-slide, page or column [default: slide]
     #[arg(long, value_name = "PLACE", value_parser = chart_request::size)]
     size: Option<Size>,
-    /// File to write: .svg, .png or .pdf, for architecture also .gif; may be repeated [default: KIND.svg in the
-    /// folder of the run]
+    /// File to write: .svg, .png or .pdf, and for the kind architecture also .gif; may be repeated [default: KIND.svg
+    /// in the folder of the run]
     #[arg(long, short, value_name = "FILE")]
     output: Vec<PathBuf>,
-    /// A numbered file for each mark, all with the same layout, for a slide that builds up
+    /// Write a numbered file for each mark, all with the same layout, for a slide that builds up step by step
     #[arg(long)]
     steps: bool,
-    /// For architecture: a numbered file for each step, instead of one animation
+    /// For the kind architecture: write a numbered file for each step, instead of one animation
     #[arg(long)]
     frames: bool,
-    /// TrueType or OpenType font for characters that the built-in font lacks; may be repeated
+    /// TrueType or OpenType font for characters that are not in the built-in font; may be repeated
     #[arg(long, value_name = "FILE")]
     font: Vec<PathBuf>,
 }

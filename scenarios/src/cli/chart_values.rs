@@ -12,7 +12,7 @@ const HEADING: &str = "Helm charts";
 
 #[derive(Debug, Args)]
 pub(super) struct ChartValues {
-    /// Values file for the Helm charts on the command line, instead of those in wavetank.toml; may be repeated
+    /// Values file for the Helm charts that you name, instead of the values in wavetank.toml; may be repeated
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     values: Vec<PathBuf>,
     /// Set a Helm value, as `helm --set` does; may be repeated

@@ -41,45 +41,52 @@ const FILES: Source = Source {
 };
 /// Width of the chart. [px]
 const WIDTH: u32 = 960;
-const OF_CHANGE: &str = "A change to compare with";
+const OF_CHANGE: &str = "Testing a change";
 
-/// Try all single failures on manifests or a saved cluster; judge a change, and try remedies
+/// The arguments of `wavetank check`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Each zone and each node loses its power for 10 minutes, each node is drained, and the workers are upgraded. For \
-the details of one of these failures, use `wavetank what-if`.
+wavetank simulates one failure at a time. Each zone and each node loses power for 10 minutes, each node is drained, \
+and the workers are upgraded. The report gives a verdict (safe, degraded, blocked or outage), lists the problems as \
+findings, and suggests fixes (remedies) that wavetank has tested. To look at one failure in detail, use `wavetank \
+what-if`.
 
-The output folder gets the report as text, JSON, Markdown for a pull request, SARIF and a page, and the remedies \
-as remedy.yaml.
+With --base, -f, --delete or --patch, wavetank compares the cluster before and after that change.
+
+The output folder gets the report as text, JSON, Markdown for a pull request, SARIF and HTML. The remedies are in \
+remedy.yaml.
 
 Examples:
-  wavetank check --base origin/main --fail-on degraded
+  wavetank check deploy/                                test a folder of manifests
+  wavetank check cluster.yaml                           test a saved cluster
+  wavetank check --base origin/main --fail-on degraded  in CI: fail if a change does harm
   wavetank check --base origin/main --render 'helmfile -e prod template'
   wavetank check deploy/ --accept \"known issue, fix planned\"
-  wavetank check cluster.yaml
   wavetank check cluster.yaml --patch out/check/remedy.yaml --out out/fixed
   wavetank check cluster.yaml -f manifests/ --base main/manifests/ --fail-on degraded")]
 pub(super) struct CheckArgs {
-    /// Manifests, a chart or a saved cluster: files, folders, or - for standard input [default: from wavetank.toml]
+    /// Manifests, a Helm chart or a saved cluster: files, folders, or - for standard input [default: the paths in
+    /// wavetank.toml]
     #[arg(value_name = "CLUSTER")]
     from: Vec<PathBuf>,
     /// The same, as `what-if` takes it
     #[arg(long = "cluster", alias = "from", value_name = "FILE", hide = true)]
     named: Vec<PathBuf>,
-    /// Seeds to run: 1..5 or 1,3-5,7; each failure has the worst verdict of any. A number alone is a count [default:
-    /// the seed of wavetank.toml, or 1]
+    /// Seeds to run, such as 1..5 or 1,3-5,7; a single number N means 1..N. Each failure gets the worst verdict of all
+    /// seeds [default: the seed in wavetank.toml, or 1]
     #[arg(long, value_name = "SEEDS", value_parser = asking::seeds)]
     seeds: Option<SeedList>,
     /// Run a single seed
     #[arg(long, value_name = "N", conflicts_with = "seeds")]
     seed: Option<u64>,
-    /// Try only these failures: zone, node, drain, upgrade
+    /// Simulate only these kinds of failure: zone, node, drain, upgrade
     #[arg(long, value_name = "A,B,…", value_delimiter = ',', value_parser = kind)]
     only: Vec<Kind>,
-    /// Test every node; by default, in a large cluster, those with the same risks as others are skipped
+    /// Test every node. By default, wavetank skips nodes of a large cluster that have the same risks as a node it has
+    /// tested
     #[arg(long)]
     every_node: bool,
-    /// With a change to manifests, also simulate the workloads that it cannot affect
+    /// When testing a change to manifests, also simulate the workloads that the change cannot affect
     #[arg(long)]
     every_workload: bool,
     #[command(flatten)]
@@ -89,27 +96,29 @@ pub(super) struct CheckArgs {
     /// Do not search for fixes (remedies)
     #[arg(long)]
     no_remedies: bool,
-    /// Exit with code 1 for this verdict or a worse one: degraded, blocked or outage. With a change, only what it makes
-    /// worse counts. Also fails if nothing could be evaluated, or a changed object could not
+    /// Exit with code 1 for this verdict or a worse one: degraded, blocked or outage. When testing a change, only what
+    /// the change makes worse is counted. The check also fails if wavetank could not evaluate a changed object, or
+    /// could evaluate nothing
     #[arg(long, value_name = "VERDICT", value_parser = asking::harmful)]
     fail_on: Option<Level>,
-    /// Whether what could not be evaluated fails --fail-on [default: from wavetank.toml, or fail]
+    /// What --fail-on does when wavetank could not evaluate ("judge") something [default: the rule in wavetank.toml, or
+    /// fail]
     #[arg(long, value_name = "RULE")]
     not_judged: Option<NotJudged>,
-    /// Take the manifests from the output of this shell command, which runs in a copy of your repository; with --base,
-    /// also in a copy of the base. May be repeated, as for several environments
+    /// Use the output of this shell command as the manifests. The command runs in a copy of your repository, and with
+    /// --base also in a copy of the base revision. May be repeated, for example for several environments
     #[arg(long, value_name = "COMMAND", conflicts_with = "filename")]
     render: Vec<String>,
-    /// Time limit of each run of that command
+    /// Time limit for each run of a --render command
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = duration::parse, requires = "render")]
     render_timeout: Nanos,
-    /// Accept the findings as a baseline: add an exception with this reason for each to wavetank.toml
+    /// Accept all current findings as known risks: add an exception for each to wavetank.toml, with this reason
     #[arg(long, value_name = "REASON", value_parser = reason, conflicts_with_all = ["fail_on", "strict"])]
     accept: Option<String>,
     /// Output folder [default: out/check]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Print the whole report, not only the worst of each list
+    /// Print the whole report, not only the worst entries of each list
     #[arg(long)]
     details: bool,
     /// Print the report as JSON, as in check.json
@@ -120,31 +129,32 @@ pub(super) struct CheckArgs {
     markdown: bool,
     #[command(flatten)]
     strict: Strict,
-    /// Manifests to apply: a file, a folder, a kustomization, or - for standard input; may be repeated
+    /// Manifests to apply to the cluster: a file, a folder, a kustomization, or - for standard input; may be repeated
     #[arg(long, short = 'f', short_alias = 'k', value_name = "FILE", help_heading = OF_CHANGE)]
     filename: Vec<PathBuf>,
-    /// The manifests before the change: a git revision, or files. Objects and fields that only they have are removed
+    /// The manifests before the change: a git revision, or files. Objects and fields that exist only in the base are
+    /// treated as deleted
     #[arg(long, value_name = "REV|PATH", help_heading = OF_CHANGE)]
     base: Vec<PathBuf>,
-    /// Delete an object, such as shop:pdb/web, or those of a file or folder; may be repeated
+    /// Delete an object, such as shop:pdb/web, or all objects in a file or folder; may be repeated
     #[arg(long, value_name = "OBJECT", help_heading = OF_CHANGE)]
     delete: Vec<String>,
-    /// Patches to apply, such as those of remedy.yaml
+    /// File with patches to apply, such as remedy.yaml
     #[arg(long, value_name = "FILE", help_heading = OF_CHANGE)]
     patch: Option<PathBuf>,
-    /// The namespace of manifests that have none
+    /// Namespace for manifests that do not name one
     #[arg(long, short, value_name = "NAME", help_heading = OF_CHANGE)]
     namespace: Option<String>,
-    /// Whether findings in newly added workloads count for --fail-on [default: fail with -f or --patch, else pass]
+    /// Whether findings in newly added workloads can fail --fail-on [default: fail with -f or --patch, otherwise pass]
     #[arg(long, value_name = "RULE", help_heading = OF_CHANGE)]
     added: Option<Added>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Added {
-    /// Only report them
+    /// Only report these findings
     Pass,
-    /// Count them
+    /// Count these findings for --fail-on
     Fail,
 }
 
@@ -152,7 +162,7 @@ enum Added {
 enum NotJudged {
     /// Exit with code 1
     Fail,
-    /// Only report it
+    /// Only report what could not be evaluated
     Warn,
 }
 

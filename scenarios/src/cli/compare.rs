@@ -1,4 +1,5 @@
-//! `wavetank compare`: runs one script under several configurations and shows figures about its pods side by side.
+//! `wavetank sweep --compare`, and its older spelling `wavetank compare`: runs one script under several configurations
+//! and shows metrics of its pods side by side.
 
 use std::path::PathBuf;
 
@@ -24,50 +25,49 @@ use crate::scheduler_file::from_file;
 use simulation::assumptions::Assumptions;
 use simulation::number::counted;
 
-/// Compare a script under several configurations
+/// The arguments of `wavetank compare`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Measured at the end of each run: used nodes, spread of the pods over nodes and zones, utilisation of the used nodes, stranded \
-resources (free, but too little on any single node for the largest pod of the run), and how long pods were pending (p50, p95, p99). \
-Over the whole run: time without pods, restarts and lost requests. With several seeds, values are averaged over the runs, and percentiles are taken over all runs together. \
-runs.svg and runs.png show the first seed of the first four configurations on one time axis.
+Runs a script under several configurations, and shows their metrics side by side. `wavetank sweep --help` describes \
+the report.
 
 Examples:
   wavetank compare my-lab.rhai --scheduler spread.yaml --scheduler pack.yaml --seeds 1..5
   wavetank compare my-lab.rhai --vary strategy=LeastAllocated,MostAllocated")]
 pub(super) struct CompareArgs {
-    /// The script
+    /// The script to run
     #[arg(value_name = "SCRIPT")]
-    script: PathBuf,
-    /// KubeSchedulerConfiguration to compare, instead of the script's; repeat it for each
+    pub script: PathBuf,
+    /// KubeSchedulerConfiguration file to try instead of the script's; repeat --scheduler for each file
     #[arg(long, value_name = "FILE")]
-    scheduler: Vec<PathBuf>,
-    /// Values of a setting of the script to compare; combined with each --scheduler
-    #[arg(long, value_name = "NAME=VALUE,…", value_parser = assignment)]
-    vary: Option<(String, String)>,
-    /// Seeds for each configuration: 1..5 or 1,3-5,7. A number alone is that seed [default: the script's]
+    pub scheduler: Vec<PathBuf>,
+    /// Values to compare for one setting of the script; each value is combined with each --scheduler
+    #[arg(long, value_name = "NAME=VALUE,…", value_parser = values)]
+    pub vary: Option<(String, Vec<String>)>,
+    /// Seeds for each configuration, such as 1..5 or 1,3-5,7; a single number means only that seed [default: the
+    /// script's seed]
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
-    seeds: Option<SeedList>,
-    /// Value for a setting of the script; may be repeated
+    pub seeds: Option<SeedList>,
+    /// Set a parameter that the script declares with `setting(…)`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
-    set: Vec<(String, String)>,
-    /// Latency profile, instead of the script's: laptop, production or slow-disk
+    pub set: Vec<(String, String)>,
+    /// Latency profile to use instead of the script's: laptop, production or slow-disk
     #[arg(long, value_name = "NAME", value_parser = profile)]
-    profile: Option<String>,
+    pub profile: Option<String>,
     /// TOML file that describes the chart of the runs, as for `wavetank chart`
     #[arg(long, value_name = "FILE")]
-    figure: Option<PathBuf>,
+    pub figure: Option<PathBuf>,
     /// Print the comparison as JSON
     #[arg(long)]
-    json: bool,
+    pub json: bool,
     /// Output folder [default: out/<name of the script>-compared]
     #[arg(long, value_name = "DIR")]
-    out: Option<PathBuf>,
-    /// TrueType or OpenType font for characters that the built-in font lacks; may be repeated
+    pub out: Option<PathBuf>,
+    /// TrueType or OpenType font for characters that are not in the built-in font; may be repeated
     #[arg(long, value_name = "FILE")]
-    font: Vec<PathBuf>,
+    pub font: Vec<PathBuf>,
     #[command(flatten)]
-    common: CommonArgs,
+    pub common: CommonArgs,
 }
 
 /// Largest number of seeds; more is taken for a typing error.
@@ -80,7 +80,12 @@ const COMPARE: Source = Source {
 /// Pixels of the PNG per unit of the SVG.
 const SCALE: f64 = 2.0;
 
-fn seeds(text: &str) -> Result<SeedList, SeedsError> {
+fn values(text: &str) -> Result<(String, Vec<String>), &'static str> {
+    let (name, values) = assignment(text)?;
+    Ok((name, values.split(',').map(str::trim).filter(|value| !value.is_empty()).map(str::to_owned).collect()))
+}
+
+pub(super) fn seeds(text: &str) -> Result<SeedList, SeedsError> {
     let list: SeedList = text.parse()?;
     // A list of single seeds is no typing error, however long it is.
     list.at_most(MAX_SEEDS.max(text.split(',').count() as u64))
@@ -187,7 +192,6 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, CommandError> 
     if bases.is_empty() {
         bases.push((String::new(), plain));
     }
-    let values: Vec<&str> = values.split(',').map(str::trim).filter(|value| !value.is_empty()).collect();
     if values.is_empty() {
         return Err(CommandError::user(format!(
             "--vary {setting}= names no value; write it as --vary {setting}=A,B,C"
@@ -195,10 +199,10 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, CommandError> 
     }
     let mut variants = Vec::new();
     for (name, options) in bases {
-        for value in &values {
+        for value in values {
             let mut options = options.clone();
-            options.settings.push((setting.clone(), (*value).to_owned()));
-            let name = if name.is_empty() { (*value).to_owned() } else { format!("{name} {value}") };
+            options.settings.push((setting.clone(), value.clone()));
+            let name = if name.is_empty() { value.clone() } else { format!("{name} {value}") };
             variants.push((name, options));
         }
     }

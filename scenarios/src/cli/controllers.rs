@@ -16,18 +16,19 @@ const NAME: &str = "operator";
 
 #[derive(Debug, Args)]
 pub(super) struct AllowController {
-    /// Let the script start these programs with real_controller(…), such as python3,./manager. They run with your
-    /// permissions, so use this only for scripts that you trust
+    /// Let the script start these programs with real_controller(…), such as python3,./manager. The programs run with
+    /// your permissions, so use this only for scripts that you trust
     #[arg(long, value_name = "A,B,…", value_delimiter = ',')]
     allow_controller: Vec<String>,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct ControllerArgs {
-    /// Command of a real controller, such as "python3 operator.py"; it becomes the process controller/operator
+    /// Command that starts a real controller, such as "python3 operator.py". In the cluster, this process has the name
+    /// controller/operator
     #[arg(long, value_name = "COMMAND")]
     controller: Option<String>,
-    /// Manifest that is applied before the controller starts, such as its CRDs and roles; may be repeated
+    /// Manifests to apply before the controller starts, such as its CRDs and roles; may be repeated
     #[arg(long, value_name = "FILE", requires = "controller")]
     setup: Vec<PathBuf>,
     /// Give the controller only the permissions of this ServiceAccount

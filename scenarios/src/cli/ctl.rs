@@ -12,7 +12,7 @@ use simulation::hints::did_you_mean;
 use super::error::{CommandError, CommandResult};
 use super::{FINE, print};
 
-/// Break, pause or speed up the cluster of `wavetank serve`
+/// The arguments of `wavetank ctl`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -20,7 +20,7 @@ Examples:
   wavetank ctl step 10m
   wavetank ctl restart node/worker-1")]
 pub(super) struct CtlArgs {
-    /// Kubeconfig of the cluster [default: the served one in KUBECONFIG, or wavetank.kubeconfig]
+    /// Kubeconfig that `wavetank serve` wrote [default: such a file in KUBECONFIG, or wavetank.kubeconfig]
     #[arg(long, value_name = "FILE", global = true)]
     kubeconfig: Option<PathBuf>,
     #[command(subcommand)]
@@ -31,25 +31,25 @@ pub(super) struct CtlArgs {
 enum Control {
     /// Power off a node or a zone, or kill a process (SIGKILL)
     Crash(Target),
-    /// Stop gracefully (SIGTERM)
+    /// Stop a node or a process gracefully (SIGTERM)
     Terminate(Target),
     /// Freeze a node or a process until `resume NAME`
     Hang(Target),
-    /// Start it again
+    /// Start a node, a zone or a process again
     Restart(Target),
     /// End all faults of the network, registries, disks, CPUs, clocks, watches and node resources
     Heal(Ignored),
-    /// Stop virtual time; only requests advance it, by their own latency
+    /// Stop virtual time; each request still advances it by its own latency
     Pause(Ignored),
-    /// Let virtual time run again after `pause`; with a name, end its `hang`
+    /// Let virtual time run again after `pause`; with a NAME, end the `hang` of that node or process
     Resume {
-        /// What hangs
+        /// The node or process that hangs
         #[arg(value_name = "NAME")]
         name: Vec<String>,
     },
-    /// Advance virtual time at once
+    /// Advance virtual time immediately
     Step {
-        /// How far, such as 10s
+        /// How far to advance, such as 10s
         #[arg(value_name = "TIME", required = true)]
         time: Vec<String>,
     },
@@ -59,13 +59,13 @@ enum Control {
         #[arg(value_name = "FACTOR")]
         factor: String,
     },
-    /// Add a mark to the charts of the recording
+    /// Add a mark to the session script of `serve --record`; charts show the mark
     Mark {
         /// The text of the mark
         #[arg(value_name = "TEXT", required = true, trailing_var_arg = true, allow_hyphen_values = true)]
         text: Vec<String>,
     },
-    /// Save all objects; a script can start from them
+    /// Save all objects of the cluster in a file, from which a script can start
     Save {
         /// A new file, such as cluster.json [default: standard output]
         #[arg(value_name = "FILE", allow_hyphen_values = true)]
@@ -75,7 +75,7 @@ enum Control {
     },
     /// Print a new link to the run viewer
     Page,
-    /// Print the fingerprint of the run so far; a run of the recording ends with the same
+    /// Print the fingerprint (a hash) of the run so far; running the session script gives the same
     Fingerprint(Ignored),
     /// Older spellings: `go on`, and a whole command in one argument.
     #[command(external_subcommand)]
@@ -130,7 +130,13 @@ fn unknown(line: &str) -> Option<CommandError> {
         return None;
     }
     let hint = did_you_mean(verb, names.iter().copied()).map(Hint::without_label);
-    Some(CommandError::user(format!("`{verb}` is no command; these are: {}", names.join(", "))).with_hints(hint))
+    Some(
+        CommandError::user(format!(
+            "`{verb}` is not a command of `wavetank ctl`; the commands are: {}",
+            names.join(", ")
+        ))
+        .with_hints(hint),
+    )
 }
 
 /// Runs the command.
@@ -143,7 +149,7 @@ pub(super) fn ctl(args: &CtlArgs) -> CommandResult {
     let file = match words[..] {
         ["save", file] => Some(Path::new(file)),
         ["save", _, _, ..] => {
-            return Err(CommandError::user("`save` takes one file; put a name with blanks in quotes"));
+            return Err(CommandError::user("`save` takes one file; put a name with spaces in quotes"));
         }
         _ => None,
     };
@@ -152,7 +158,7 @@ pub(super) fn ctl(args: &CtlArgs) -> CommandResult {
     let kubeconfig = artifacts::files::read(&path).map_err(|problem| {
         CommandError::user(problem)
             .at(Place::file(&path))
-            .with_hint("start a cluster with `wavetank serve`, and call this in the same folder")
+            .with_hint("start a cluster with `wavetank serve`, and run `wavetank ctl` in the same folder")
     })?;
 
     let mut answer = https::control::send(&kubeconfig, &line)?;
@@ -173,7 +179,7 @@ fn kubeconfig() -> PathBuf {
 /// Writes a new file as a whole; returns a line about it.
 fn write(path: &Path, text: &str) -> Result<String, CommandError> {
     writer::create(path, text, Readers::Owner)?;
-    Ok(format!("saved; a script begins there with cluster(#{{ from: {:?} }})", path.display().to_string()))
+    Ok(format!("saved; a script can start from this state with cluster(#{{ from: {:?} }})", path.display().to_string()))
 }
 
 #[cfg(test)]

@@ -1,10 +1,11 @@
 //! `wavetank diff RUN1 RUN2`: where two runs diverge and why, their outcomes in a table, and both in one chart.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use artifacts::charts;
 use artifacts::stored::{self, Stored};
 use clap::{ArgGroup, Args};
+use diagnostics::Hint;
 use figures::chart_request::{self, FigureRequest, Picture};
 use figures::figure_text::{self, Syntax};
 use serde_json::json;
@@ -13,26 +14,29 @@ use wavetank_reports::lesson::figure::Figure;
 use wavetank_reports::story::Differences;
 
 use super::error::{CommandError, CommandResult};
+use super::shell_words::path_word;
+use super::which_run::open_named;
 use super::why::log_of;
 use super::{FINE, figure, print, print_json, write_stderr};
 
-/// Compare two runs: where they diverge, and why
+/// The arguments of `wavetank diff`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("picture").args(["file", "describe"]), after_help = "\
-Objects are matched by their owner and their order, because generated names differ between seeds. The report has the outcomes \
-that differ, such as lost requests, the first difference in what happened to an object, the largest delay, and a table.
+The report shows the outcomes that differ (such as lost requests), the first difference in what happened to an \
+object, the largest delay, and a table of metrics. wavetank matches objects by their owner and their order, because \
+generated names differ between seeds.
+
+To compare two versions of your manifests instead of two runs, use `wavetank check --base`.
 
 Examples:
-  wavetank run my-lab.rhai --seed 1 --out seed-1
-  wavetank run my-lab.rhai --seed 2 --out seed-2
-  wavetank diff seed-1 seed-2
-  wavetank diff seed-1 seed-2 -o both.svg
-  wavetank diff                     the two latest runs in out/")]
+  wavetank diff                            compare the two latest runs in out/
+  wavetank diff seed-1 seed-2              compare the runs of `wavetank run … --out seed-N`
+  wavetank diff seed-1 seed-2 -o both.svg  also draw both runs in one chart")]
 pub(super) struct DiffArgs {
-    /// The first run: its folder, or its name in out/ [default: the one before the latest in out/]
+    /// The first run: its folder, or its name in out/ [default: the second latest run in out/]
     #[arg(value_name = "RUN1")]
     one: Option<PathBuf>,
-    /// The second run [default: the latest in out/, apart from RUN1]
+    /// The second run [default: the latest run in out/ other than RUN1]
     #[arg(value_name = "RUN2")]
     two: Option<PathBuf>,
     /// Draw both runs on one time axis into this file: .svg, .png or .pdf
@@ -41,7 +45,7 @@ pub(super) struct DiffArgs {
     /// TOML file that describes the chart, as for `wavetank chart`
     #[arg(long, value_name = "FILE", requires = "picture")]
     figure: Option<PathBuf>,
-    /// Print only the description of the chart
+    /// Print only the description of the chart, as TOML that you can edit for --figure
     #[arg(long, conflicts_with = "json")]
     describe: bool,
     /// Where the chart will appear: slide, half-slide, page or column [default: slide]
@@ -57,7 +61,12 @@ pub(super) struct DiffArgs {
 
 /// The runs that are named, and the latest ones in the place of those that are not.
 fn open(args: &DiffArgs) -> Result<[Stored; 2], CommandError> {
-    let open = |run: &PathBuf| Stored::find(Some(run));
+    let for_manifests = |old: &Path| {
+        let new = args.two.as_deref().map_or("NEW".to_owned(), path_word);
+        let old = args.one.as_deref().unwrap_or(old);
+        vec![Hint::new(format!("`wavetank check {new} --base {}` tests a change to manifests", path_word(old)))]
+    };
+    let open = |run: &PathBuf| open_named(run, for_manifests);
     if let (Some(one), Some(two)) = (&args.one, &args.two) {
         return Ok([open(one)?, open(two)?]);
     }
@@ -71,7 +80,7 @@ fn open(args: &DiffArgs) -> Result<[Stored; 2], CommandError> {
         (None, [.., one, two]) => [open(one)?, open(two)?],
         _ => {
             return Err(CommandError::user(format!("there are fewer than two runs in {out}/ to compare"))
-                .with_hint("name both: `wavetank diff RUN1 RUN2`"));
+                .with_hint("`wavetank run SCRIPT --out DIR` writes a run; `wavetank diff DIR1 DIR2` compares two"));
         }
     };
     let [one, two] = runs.each_ref().map(|run| run.folder().display());

@@ -1,4 +1,5 @@
-//! `wavetank explain pod/NAME`: shows the decisions of the scheduler about a pod, from the trace of a run.
+//! `wavetank why pod/NAME --scheduling`, and its older spelling `wavetank explain`: the scheduler's decisions about a
+//! pod, from the trace of a run.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -12,52 +13,51 @@ use simulation::explaining::{Decisions, pod_name};
 use wavetank_reports::explanation::{Explanation, heatmap, text};
 
 use super::error::{CommandError, CommandResult};
+use super::figure::{is_bitmap, is_picture};
 use super::object;
 use super::which_run::WhichRun;
-use super::why::{is_bitmap, is_picture};
 use super::{FINE, print};
 
-/// Explain why a pod is on its node
+/// The arguments of `wavetank explain`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Shows for each scheduling attempt: what moved the pod into the active queue, which filters rejected which nodes and why, the scores of \
-the remaining nodes, and which pods were preempted. In clusters of more than 100 nodes, the 20 best nodes and 20 nodes for each reason \
-are named and the rest is counted. This needs the trace of the run, which `wavetank run` writes.
+Shows why the scheduler put a pod on its node, or why the pod cannot be scheduled. `wavetank why --help` describes \
+the report.
 
 Examples:
   wavetank explain pod/web-0
   wavetank explain pod/web-0 -n shop --attempt 1 --run my-lab
   wavetank explain pod/web-0 -o why.svg -o why.png")]
 pub(super) struct ExplainArgs {
-    /// The pod: pod/NAME or NAME; with its namespace, shop:pod/NAME
+    /// The pod: pod/NAME or NAME. With a namespace: shop:pod/NAME
     #[arg(value_name = "POD")]
-    pod: String,
+    pub pod: String,
     /// Namespace of the pod; needed only if several namespaces have a pod of that name
     #[arg(long, short, value_name = "NAME")]
-    namespace: Option<String>,
-    /// Number of the attempt, from 1 [default: the last one]
+    pub namespace: Option<String>,
+    /// Which scheduling attempt to show, counted from 1 [default: the last attempt]
     #[arg(long, value_name = "N")]
-    attempt: Option<u32>,
+    pub attempt: Option<u32>,
     #[command(flatten)]
-    run: WhichRun,
+    pub run: WhichRun,
     /// Older spelling of --run
     #[arg(long = "out", value_name = "RUN", hide = true, conflicts_with = "run")]
-    older_run: Option<PathBuf>,
+    pub older_run: Option<PathBuf>,
     /// Draw a heatmap of the attempt into this file, .svg or .png; may be repeated
     #[arg(long, short, value_name = "FILE", value_parser = picture)]
-    output: Vec<PathBuf>,
+    pub output: Vec<PathBuf>,
     /// Older spelling of --output; the file is an SVG whatever its name
     #[arg(long, value_name = "FILE", hide = true)]
-    svg: Option<PathBuf>,
+    pub svg: Option<PathBuf>,
     /// The same for a PNG
     #[arg(long, value_name = "FILE", hide = true)]
-    png: Option<PathBuf>,
+    pub png: Option<PathBuf>,
     /// Use dark colours for the heatmap
     #[arg(long)]
-    dark: bool,
+    pub dark: bool,
     /// Print the attempt as JSON instead of tables
     #[arg(long)]
-    json: bool,
+    pub json: bool,
 }
 
 /// Pixels of the PNG per unit of the SVG.

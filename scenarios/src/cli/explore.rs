@@ -28,39 +28,44 @@ use super::threads::{jobs, pool};
 use super::{CRASHED, FAILED, FINE, assignment, print, print_json, signals, write_stderr};
 use simulation::number::counted;
 
-/// Find out when an expectation of a script breaks, or which faults a real controller does not survive
+/// The arguments of `wavetank explore`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Runs the script many times: with other seeds, other orders of simultaneous events, its faults at other times, and watches that lag. \
-For each rule that breaks (always, never, eventually, within), it then removes everything that the failure does not need: statements, \
-loops, faults, nodes, time. In a script without such rules, expect and expect_within count, and faults stay where they are.
+wavetank runs the script many times, with other seeds, other orders of simultaneous events, the script's faults at \
+other times, and delayed watches. It looks for a run that breaks one of the script's rules (always, never, \
+eventually, within). If the script has no such rules, wavetank checks expect and expect_within instead, and does not \
+move the faults. For each failure, wavetank then shrinks the script: it removes the statements, loops, faults, nodes \
+and time that the failure does not need.
 
-Each attempt is a script. The first that fails is written to found.rhai, the smallest one to smallest.rhai; `wavetank run` repeats them. \
-The same command gives the same result, on any number of cores, unless --wall-time stops it.
+Each attempt is itself a script. The first failing script is written to found.rhai and the smallest to smallest.rhai, \
+and `wavetank run` repeats them. The same command gives the same result on any number of cores, unless --wall-time \
+stops the search.
 
-With --controller, the script or Markdown page is the workload of a real controller. It runs without a fault, and then once for each \
-fault at each write and step; a run that ends with other objects is a finding. The controller's clock is real, so the same command gives \
-the same verdict, but not the same bytes.
+With --controller, wavetank tests a real controller, and the script or lesson provides its workload. The workload \
+runs once without a fault, and then once for each fault at each write and step. A run that ends with different \
+objects is a failure. The controller uses the real clock, so the same command gives the same verdict but not \
+identical output.
 
 Examples:
-  wavetank explore workload.md --setup crd.yaml --controller \"python3 operator.py\"
   wavetank explore my-lab.rhai
   wavetank explore my-lab.rhai --runs 5000
+  wavetank explore workload.md --setup crd.yaml --controller \"python3 operator.py\"
   wavetank explore my-lab.rhai --wall-time 10m --json
 
 Exit codes:
   0  every expectation held in every attempt
-  1  an expectation broke, or a controller has a finding
-  2  the command or the script has an error, a file could not be written, or a controller exited or never became quiet
+  1  an expectation failed, or a fault changed the controller's result
+  2  the command or the script has an error, a file could not be written, or the controller
+     exited or never became quiet
   3  the simulator crashed in an attempt, which is written to crashed.rhai")]
 pub(super) struct ExploreArgs {
-    /// The script; with --controller also a Markdown page of kubectl commands
+    /// The script to explore. With --controller, this can also be a lesson with kubectl commands
     #[arg(value_name = "SCRIPT")]
     script: PathBuf,
-    /// Number of attempts [default: 200, with --wall-time as many as there is time for]
+    /// Number of attempts [default: 200; with --wall-time, as many as fit into that time]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "controller")]
     runs: Option<u64>,
-    /// Real time to spend, shrinking included
+    /// Real time to spend on searching and shrinking, such as 10m
     #[arg(long = "wall-time", alias = "for", value_name = "TIME", value_parser = time, conflicts_with = "controller")]
     limit_time: Option<Duration>,
     /// Number of attempts to run in parallel [default: number of cores; three times that for a controller]
@@ -69,19 +74,19 @@ pub(super) struct ExploreArgs {
     /// Seed of the search; a different seed gives different attempts
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, default_value = "0")]
     seed: u64,
-    /// Do not look for the smallest script
+    /// Do not shrink a failing script to the smallest one that still fails
     #[arg(long)]
     no_shrink: bool,
-    /// Value for a setting of the script; may be repeated
+    /// Set a parameter that the script declares with `setting(…)`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
     set: Vec<(String, String)>,
-    /// Latency profile, instead of the script's: laptop, production or slow-disk
+    /// Latency profile to use instead of the script's: laptop, production or slow-disk
     #[arg(long, value_name = "NAME")]
     profile: Option<String>,
-    /// Virtual time at which an attempt is stopped [default: 1h]
+    /// Stop each attempt after this much virtual (simulated) time [default: 1h]
     #[arg(long, value_name = "TIME", value_parser = horizon)]
     until: Option<Nanos>,
-    /// Raise a limit for scripts, such as operations=1000000000; may be repeated
+    /// Raise a resource limit of scripts, such as operations=1000000000; may be repeated
     #[arg(long, value_name = "NAME=NUMBER")]
     limit: Vec<String>,
     #[command(flatten)]
@@ -126,12 +131,14 @@ fn prepare(args: &ExploreArgs, has_controller: bool) -> Result<(Script, Options,
     args.allowed.apply()?;
     let script = super::mix_ups::read_script(&args.script)?;
     if args.faults.is_given() && !has_controller {
-        return Err(CommandError::user("--fault, --ignore and the times of a controller need --controller"));
+        return Err(CommandError::user(
+            "--fault, --ignore, --quiet-time, --retry-time and --settle-time need --controller",
+        ));
     }
     if script.is_page() && !has_controller {
-        let what = "a page has commands, not expectations; write a script, for example with `wavetank new`, or name a \
-                    real controller with --controller";
-        return Err(CommandError::user(format!("cannot explore the page {}: {what}", args.script.display())));
+        let message = format!("cannot explore the lesson {}: it has commands, not expectations", args.script.display());
+        return Err(CommandError::user(message)
+            .with_hint("write a script with `wavetank new NAME`, or name a real controller with --controller"));
     }
     let place = Place::of_script(&script, args.out.as_deref(), "-explored");
     place.check()?;

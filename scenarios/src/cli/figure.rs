@@ -70,3 +70,17 @@ pub(super) fn warn_of_height(request: &FigureRequest, figure: &Figure) {
         write_stderr(&format!("warning: {warning}"));
     }
 }
+
+fn ends_with(path: &Path, wanted: &str) -> bool {
+    path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case(wanted))
+}
+
+/// Whether a file with this name is an SVG or a PNG.
+pub(super) fn is_picture(path: &Path) -> bool {
+    is_bitmap(path) || ends_with(path, "svg")
+}
+
+/// Whether a picture with this name is a PNG.
+pub(super) fn is_bitmap(path: &Path) -> bool {
+    ends_with(path, "png")
+}

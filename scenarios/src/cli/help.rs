@@ -25,6 +25,9 @@ pub(super) fn with_whole_commands(mut command: Command) -> Command {
     if let Some(text) = command.get_after_help().map(protected) {
         command = command.after_help(text);
     }
+    if let Some(text) = command.get_after_long_help().map(protected) {
+        command = command.after_long_help(text);
+    }
     command.mut_args(protected_argument).mut_subcommands(with_whole_commands)
 }
 
@@ -84,7 +87,7 @@ mod tests {
 
     #[test]
     fn no_command_in_any_help_is_wrapped_at_any_width() {
-        let program = overview::with_headings(Cli::command());
+        let program = overview::with_all_commands(Cli::command());
         let unwrapped = helps(&program, 0);
         let pattern = Regex::new(r"(?m)`[^`\n]+`|(^ +|: )(wavetank|kubectl|helm|python3)( \S+)+").unwrap();
         let expected: Vec<&str> = pattern.find_iter(&unwrapped).map(|found| found.as_str().trim()).collect();

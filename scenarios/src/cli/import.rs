@@ -17,25 +17,25 @@ use super::error::{CommandError, CommandResult};
 use super::{FINE, print, print_json};
 use crate::saved_cluster;
 
-/// Show what a saved cluster contains, or write a script that starts from it
+/// The arguments of `wavetank import`.
 #[derive(Debug, Args)]
 #[command(after_help = format!("\
-Save a cluster with:
+To save your real cluster in a file, run:
   {SAVE_COMMAND}
 
 Examples:
   wavetank import cluster.yaml
   wavetank import cluster.yaml -o lab.rhai
-  wavetank what-if --cluster cluster.yaml drain worker-2"))]
+  wavetank what-if cluster.yaml drain worker-2"))]
 pub(super) struct ImportArgs {
-    /// Files or folders: lists of kubectl, a cluster-info dump, a must-gather, a snapshot of kwokctl, manifests, a
-    /// kustomization; - is standard input
+    /// Files or folders with the output of `kubectl get`, a cluster-info dump, a must-gather, a kwokctl snapshot,
+    /// manifests or a kustomization; - is standard input
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// Name every object that is missing and assumed
+    /// List every object that is missing from the files and that wavetank assumes to exist
     #[arg(long, short)]
     verbose: bool,
-    /// Write a script that starts from this cluster
+    /// Write a script that starts from this cluster to this file
     #[arg(long, short, alias = "script", value_name = "FILE")]
     output: Option<PathBuf>,
     /// Print the contents as JSON

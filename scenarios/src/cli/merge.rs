@@ -14,14 +14,15 @@ use super::strict::Strict;
 use super::sweep::{ChartOptions, finish};
 use super::write_stderr;
 
-/// Merge the shards of a sweep, and list the missing runs
+/// The arguments of `wavetank merge`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The parts may be in one folder, which several machines have shared, or in several. The files are the same, byte for byte, as those of \
-one machine that has made all runs. Missing seeds are printed as a list for --seeds.
+The parts (shards) may be in one folder that the machines shared, or in several folders. The merged files are byte \
+for byte the same as if one machine had made all runs. If runs are missing, wavetank prints their seeds as a list \
+that you can pass to --seeds.
 
 Examples:
-  wavetank merge results                           after `wavetank sweep … --shard I/N --out results`
+  wavetank merge results  after `wavetank sweep … --shard I/N --out results`
   wavetank merge part-1 part-2 part-3 --out all
 
 Exit codes:
@@ -32,10 +33,10 @@ Exit codes:
   4  runs are missing
   5  with --strict: a run relied on something that is not simulated")]
 pub(super) struct MergeArgs {
-    /// Folders of `wavetank sweep`
+    /// Output folders of `wavetank sweep`
     #[arg(value_name = "DIR", required = true)]
     folders: Vec<PathBuf>,
-    /// Output folder [default: DIR, or out/<name of the script>-sweep if there are several]
+    /// Output folder [default: DIR; with several folders, out/<name of the script>-sweep]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Print the report as JSON, as in sweep.json

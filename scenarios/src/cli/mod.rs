@@ -53,10 +53,12 @@ mod test;
 mod threads;
 mod upgrade;
 mod urls;
+mod usage;
 mod what_if;
 mod which_run;
 mod why;
 
+use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -68,8 +70,7 @@ use self::terminal::{print, print_json, write_stderr};
 /// Deterministic simulator of a Kubernetes cluster
 ///
 /// Find what breaks your cluster, test and publish a course, or catch regressions of your manifests in CI. wavetank
-/// simulates etcd, API servers, scheduler, controllers and kubelets in virtual time. It needs no real cluster, no
-/// containers and no network, and the same input with the same seed gives the same output.
+/// needs no real cluster or containers, and the same input gives the same output.
 #[derive(Debug, Parser)]
 #[command(name = "wavetank", version, max_term_width = 100, arg_required_else_help = true, after_help = EXAMPLES)]
 struct Cli {
@@ -79,72 +80,74 @@ struct Cli {
 
 const EXAMPLES: &str = "\
 Examples:
-  wavetank check deploy/                            which single failure causes an outage?
-  wavetank what-if --cluster c.yaml drain worker-2  try a drain on a copy of your cluster
-  wavetank run lesson.md                            run the commands of a Markdown page
-  wavetank book lesson.md                           publish it with its outputs and charts
-  wavetank new --tests-for deploy/                  write snapshot tests for your manifests
-  wavetank test tests/                              compare their results with the snapshots
-  wavetank new my-lab                               write a short script, my-lab.rhai
-  wavetank run my-lab.rhai                          run it; files go to out/my-lab/
-  wavetank why deployment/web --run my-lab          when and why were its pods ready?
-  wavetank sweep my-lab.rhai --seeds 1..200         how much of a result is chance?
-  wavetank shell                                    open a terminal on a simulated cluster
-  wavetank serve -- kubectl get nodes               use your own kubectl on a simulated cluster
-  wavetank reference | less                         list every function that a script can call
+  wavetank check deploy/                        find the failures that would cause an outage
+  wavetank what-if cluster.yaml drain worker-2  try a drain on a saved copy of your cluster
+  wavetank run lesson.md                        run the commands of a Markdown lesson
+  wavetank book lesson.md                       build a web site with the lesson's outputs
+  wavetank new --tests-for deploy/              write snapshot tests for your manifests
+  wavetank test tests/                          run the tests and compare their snapshots
+  wavetank new my-lab                           write a short script, my-lab.rhai
+  wavetank run my-lab.rhai                      run the script; its files go to out/my-lab/
+  wavetank why deployment/nginx --run my-lab    show when and why its pods became ready
+  wavetank sweep my-lab.rhai --seeds 1..200     see how much the results vary by chance
+  wavetank shell                                open a terminal on a simulated cluster
+  wavetank serve -- kubectl get nodes           use your own kubectl on a simulated cluster
+  wavetank reference | less                     list every function that a script can call
 
 Exit codes:
   0  success
-  1  an expectation failed, a snapshot differs, or the check of --fail-on failed
+  1  an expectation failed, a snapshot differs, or a verdict reaches the level of --fail-on
   2  the command or the script has an error, or output could not be written
-  3  the simulator crashed: a bug in wavetank, not in the input
+  3  the simulator crashed, which is a bug in wavetank and not in your input
   4  runs of a sweep are missing
   5  with --strict: a run relied on something that is not simulated
   130, 143  the run was interrupted by Ctrl-C or SIGTERM";
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a script or a Markdown page: print its transcript, write its trace and charts
+    /// Run a script or the commands of a Markdown lesson on a simulated cluster
     Run(run::RunArgs),
-    /// Type commands into a simulated cluster, or do the exercises of a page
+    /// Open a terminal on a simulated cluster, or do the exercises of a lesson
     Shell(shell::ShellArgs),
-    /// Explain why a pod is on its node, or why it cannot be scheduled
+    /// Older spelling of `wavetank why POD --scheduling`
+    #[command(hide = true)]
     Explain(explain::ExplainArgs),
-    /// Show when and why an object reached a state, step by step
+    /// Show why an object reached a state, or why a pod is pending or on its node
     Why(why::WhyArgs),
-    /// Compare two runs: where they diverge, and why
+    /// Show where two finished runs diverge, and why
     Diff(diff::DiffArgs),
     /// Export a run as slides, Markdown, asciinema, audit log, Perfetto or CSV
     Export(export::ExportArgs),
-    /// Build a web site from Markdown pages and scripts, with their outputs and charts
+    /// Build a web site from lessons and scripts, with their outputs and charts
     Book(book::BookArgs),
     /// List or download the URLs that lessons read, as in `kubectl apply -f URL`
     Urls(urls::UrlsArgs),
-    /// Download the charts and remote bases that your manifests name, for `check`
+    /// Download the Helm charts and remote bases that your manifests refer to
     Fetch(fetch::FetchArgs),
     /// Show what a saved cluster contains, or write a script that starts from it
     Import(import::ImportArgs),
-    /// Simulate a drain, an outage, an upgrade or another change on a saved cluster
+    /// Simulate one drain, outage, upgrade or other change on your cluster
     WhatIf(what_if::WhatIfArgs),
     /// Test manifests or a saved cluster against node and zone failures, drains, upgrades
     Check(check::CheckArgs),
-    /// Draw a chart of a run for a slide or a page
+    /// Draw a chart or a diagram of a finished run, for a slide or a web page
     Chart(chart::ChartArgs),
-    /// Compare a script under several scheduler configurations or settings
+    /// Older spelling of `wavetank sweep SCRIPT --compare`
+    #[command(hide = true)]
     Compare(compare::CompareArgs),
-    /// Run a script with many seeds and settings; report medians and confidence intervals
+    /// Run a script with many seeds, settings or schedulers, and compare the results
     Sweep(Box<sweep::SweepArgs>),
-    /// Merge the shards of a sweep, and list the missing runs
+    /// Combine the parts of a sweep that ran on several machines into one report
     Merge(merge::MergeArgs),
     /// Create a script or snapshot tests, or copy a bundled lesson or sample cluster
     New(new::NewArgs),
-    /// Let real clients talk to a simulated cluster: kubectl, helm, client libraries
+    /// Start a simulated cluster for real clients: kubectl, helm, client libraries
     Serve(serve::ServeArgs),
-    /// Break, pause or speed up the cluster of `wavetank serve`
+    /// Inject faults into the cluster of `wavetank serve`, or change its speed
     Ctl(ctl::CtlArgs),
-    /// Compare the results of scripts with their snapshots, and check outputs in pages
+    /// Test scripts against their snapshots, and lessons against the outputs they show
     Test(test::TestArgs),
-    /// Search a script for race conditions, and reduce it to a minimal example
+    /// Search for race conditions in a script or bugs in a real controller
     Explore(explore::ExploreArgs),
     /// Test the simulator itself on random clusters with random workloads and faults
     Swarm(swarm::SwarmArgs),
@@ -154,7 +157,7 @@ enum Command {
     Reference(reference::ReferenceArgs),
     /// Print a completion script for a shell
     Completions(completions::CompletionsArgs),
-    /// Print the manual page: `wavetank manual | man -l -` shows it
+    /// Print the manual page; `wavetank manual | man -l -` shows it
     Manual,
 }
 
@@ -178,18 +181,17 @@ pub fn command_names() -> Vec<String> {
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
     let read = InputRecord::start_command();
-    let matches = help::with_whole_commands(overview::with_headings(Cli::command())).try_get_matches();
-    let code = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
+    let words = Vec::from_iter(std::env::args_os());
+    let code = match parse(&words) {
         Ok(cli) => run_and_report(cli.command),
-        Err(answer) => {
-            // Help and version come this way as well; their code is 0.
-            terminal::note_failure(help::print(&answer));
-            let hints = mix_ups::hints_for_command(&answer);
-            if !hints.is_empty() {
-                write_stderr(&hints.iter().map(|hint| format!("\n{hint}")).collect::<String>());
+        Err(answer) => match usage::to_error(&answer, &Cli::command(), &words) {
+            Some(error) => error.report(),
+            None => {
+                // Help and version come this way as well; their code is 0.
+                terminal::note_failure(help::print(&answer));
+                u8::try_from(answer.exit_code()).unwrap_or(ERROR)
             }
-            u8::try_from(answer.exit_code()).unwrap_or(ERROR)
-        }
+        },
     };
     note_removed_secrets(read);
     match terminal::unwritten() {
@@ -200,14 +202,26 @@ pub fn main() -> ExitCode {
     }
 }
 
+/// Reads the command line. The first word is the name of the program.
+fn parse(words: &[OsString]) -> Result<Cli, clap::Error> {
+    let (program, words) = match words {
+        // clap's own command `help` takes no options.
+        [_, help, all] if ["help", "--help", "-h"].iter().any(|word| help == word) && all == "--all" => {
+            (overview::with_all_commands(Cli::command()), &words[..2])
+        }
+        _ => (overview::with_main_commands(Cli::command()), words),
+    };
+    Cli::from_arg_matches(&help::with_whole_commands(program).try_get_matches_from(words)?)
+}
+
 /// An author who has saved a Secret for a lesson would otherwise wonder where its values are.
 fn note_removed_secrets(read: &InputRecord) {
     let mut inputs = read.inputs();
     inputs.retain(|_, input| input.roles.contains(&Role::StoredSecrets) && !input.roles.contains(&Role::SavedCluster));
     for path in inputs.keys() {
         write_stderr(&format!(
-            "note: {} was read without the values of its Secrets, because it was saved from a cluster; to keep them, \
-             remove their uid and creationTimestamp",
+            "note: {} was read without the values of its Secrets, because it was saved from a cluster; to keep the \
+             values, remove uid and creationTimestamp from these Secrets",
             path.file_name().unwrap_or_default().display()
         ));
     }
@@ -243,7 +257,7 @@ fn run_command(command: Command) -> CommandResult {
         Command::Check(args) => check::check(&args),
         Command::Chart(args) => chart::chart(&args),
         Command::Compare(args) => compare::compare(&args),
-        Command::Sweep(args) => sweep::sweep(&args),
+        Command::Sweep(args) => sweep::sweep(*args),
         Command::Merge(args) => merge::merge(&args),
         Command::New(args) => new::new(&args),
         Command::Serve(args) => serve::serve(&args),
@@ -273,19 +287,6 @@ mod tests {
     #[test]
     fn the_arguments_are_consistent() {
         Cli::command().debug_assert();
-    }
-
-    #[test]
-    fn every_command_has_one_line_under_one_heading() {
-        let program = Cli::command();
-        let help = overview::with_headings(program.clone()).render_help().to_string();
-        for command in program.get_subcommands() {
-            let lines: Vec<&str> = help.lines().filter(|line| line.starts_with(&format!("  {command} "))).collect();
-            assert!(matches!(lines[..], [line] if line.chars().count() <= 100), "{command}: {lines:?}");
-        }
-        let (_, others) = overview::groups(&program).pop().unwrap();
-        let others: Vec<&str> = others.iter().map(|command| command.get_name()).collect();
-        assert_eq!(others, ["bench", "reference", "completions", "manual"], "a new command needs a heading");
     }
 
     #[test]

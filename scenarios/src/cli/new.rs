@@ -17,38 +17,40 @@ use wavetank_scripts::{ALL, EXERCISES, FIGURES, OUTAGES, PAGES, RECIPES, SAMPLE_
 use super::allow_read::AllowRead;
 use super::chart_values::ChartValues;
 use super::error::{CommandError, CommandResult};
+use super::mix_ups::{expect_no_typo, hints_for_manifests};
 use super::shell_words::path_word;
 use super::{FINE, print, write_stderr};
 
-/// Write a script to start from, or tests for your manifests
+/// The arguments of `wavetank new`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  wavetank new my-lab && wavetank run my-lab.rhai
-  wavetank new --list                               the scripts that come with wavetank
+  wavetank new my-lab                write a short script, my-lab.rhai
+  wavetank new --tests-for deploy/   write snapshot tests for these manifests, in tests/
+  wavetank new --list                list the lessons and scripts that come with wavetank
   wavetank new my-lab --template lab/01-controller-loop
-  wavetank new my-page --template lab/2-controllers.md
+  wavetank new my-lesson --template lab/2-controllers.md
   wavetank new shop --template sample-cluster
-  wavetank new --tests-for deploy/                  snapshot tests for these manifests, in tests/
-  wavetank new --project                            settings for all scripts below this folder")]
+  wavetank new --project             write wavetank.toml, with settings for this folder")]
 pub(super) struct NewArgs {
-    /// Name of the new file; `.rhai` is added, `.md` for a page, `.yaml` for a cluster. Nothing is overwritten
+    /// Name of the new file. wavetank adds `.rhai` for a script, `.md` for a lesson or `.yaml` for a cluster, and never
+    /// overwrites a file
     #[arg(value_name = "NAME", required_unless_present_any = ["list", "project", "tests_for"])]
     name: Option<PathBuf>,
-    /// Copy a script, page or saved cluster that comes with wavetank; --list names them
+    /// Copy a script, lesson or saved cluster that comes with wavetank; --list shows their names
     #[arg(long = "template", alias = "from", value_name = "NAME", value_parser = Bundled, hide_possible_values = true)]
     from: Option<&'static Script>,
-    /// List the pages, scripts and saved clusters that come with wavetank
+    /// List the lessons, scripts and saved clusters that come with wavetank
     #[arg(long, exclusive = true)]
     list: bool,
-    /// Write a wavetank.toml instead, into the folder NAME or the current one
+    /// Write a project file (wavetank.toml) into the folder NAME, or into the current folder
     #[arg(long, conflicts_with = "from")]
     project: bool,
-    /// Write snapshot tests for these files, folders, kustomizations or charts instead, into the folder NAME or tests/,
+    /// Write snapshot tests for these manifests, folders, kustomizations or Helm charts into the folder NAME or tests/,
     /// and describe their images in wavetank.toml
     #[arg(long, value_name = "PATH", num_args = 1.., conflicts_with_all = ["from", "project"])]
     tests_for: Vec<PathBuf>,
-    /// With --tests-for: the namespace of a chart
+    /// With --tests-for: namespace of the Helm chart
     #[arg(long, short, value_name = "NAME", requires = "tests_for")]
     namespace: Option<String>,
     #[command(flatten)]
@@ -124,6 +126,18 @@ pub(super) fn new(args: &NewArgs) -> CommandResult {
         return create_tests(args, args.name.as_deref().unwrap_or(Path::new("tests")));
     }
 
+    if let Some(name) = args
+        .name
+        .as_deref()
+        .filter(|name| !args.project && args.from.is_none() && !hints_for_manifests(name).is_empty())
+    {
+        let word = path_word(name);
+        write_stderr(&format!(
+            "note: {word} has manifests, but the new file does not use them\n\
+             help: `wavetank new --tests-for {word}` writes snapshot tests for manifests"
+        ));
+    }
+
     let wrote = |path: &Path, next: &str| format!("wrote {}\n{next}", path.display());
     let done = match args.name.as_deref() {
         folder if args.project => create_project(folder.unwrap_or(Path::new(""))).map(|path| {
@@ -138,6 +152,7 @@ pub(super) fn new(args: &NewArgs) -> CommandResult {
 
 /// Writes tests for manifests.
 fn create_tests(args: &NewArgs, folder: &Path) -> CommandResult {
+    expect_no_typo(&args.tests_for)?;
     let mut programs = BTreeSet::from_iter(args.allowed.programs().iter().copied());
     if args.tests_for.iter().any(|path| render::is_chart(&UserFiles::real(), path)) {
         RealDisk::allow_program(Program::Helm);
@@ -173,7 +188,7 @@ fn next_steps(from: Option<&Script>, file: &str) -> String {
              ask a question:       wavetank what-if --cluster {file} drain worker-2\n"
         )
     } else if from.is_some_and(|from| from.name.starts_with("exercises/")) {
-        format!("do them with: wavetank shell {file}\n")
+        format!("do the exercises with: wavetank shell {file}\n")
     } else {
         format!("run it with: wavetank run {file}\n")
     }

@@ -40,12 +40,14 @@ pub(super) fn write(run: &PageRun, path: &Path, report: Option<&Path>, update: b
 
 /// Writes the outputs into the page; false if it has them already.
 pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandError> {
-    let cannot = |why: CommandError| why.with_context(format!("cannot update the page {}", path.display()));
+    let cannot = |why: CommandError| why.with_context(format!("cannot update the lesson {}", path.display()));
     check_updatable(path)?;
     for (_, command, why) in in_doubt(run) {
         let own = path.display().to_string();
         let (file, line) = run.page.origins.place(command.line).unwrap_or((&own, command.line));
-        write_stderr(&format!("note: {file}:{line}: {why}, so the output stays; delete it to have it written"));
+        write_stderr(&format!(
+            "note: {file}:{line}: {why}, so the output stays; delete the old output to have the new one written"
+        ));
     }
     if let Some(outputs) = inline_outputs(run) {
         write_stderr(&format!("note: {}: not written: {outputs}", path.display()));
@@ -82,10 +84,11 @@ pub(super) fn inline_outputs(run: &PageRun) -> Option<String> {
 /// Checks that outputs can be written into a page.
 pub(super) fn check_updatable(path: &Path) -> Result<(), CommandError> {
     match Form::of(&path.to_string_lossy()) {
-        Some(Form::AsciiDoc) => {
-            Err(CommandError::user(format!("cannot update the page {}: --update writes only Markdown", path.display()))
-                .with_hint("`wavetank run PAGE -o FILE` lists the outputs"))
-        }
+        Some(Form::AsciiDoc) => Err(CommandError::user(format!(
+            "cannot update the lesson {}: --update writes only Markdown",
+            path.display()
+        ))
+        .with_hint("`wavetank run LESSON -o FILE` lists the outputs")),
         _ => Ok(()),
     }
 }

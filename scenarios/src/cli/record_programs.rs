@@ -20,9 +20,9 @@ use super::write_stderr;
 
 #[derive(Debug, Args)]
 pub(super) struct RecordPrograms {
-    /// Run these programs of your machine, such as helm,python3, against the simulated cluster when the lesson calls
-    /// them. Their requests and output are saved next to the lesson, and later runs replay that without the programs.
-    /// They run with your permissions, so use this only for lessons that you trust
+    /// Run these real programs, such as helm,python3, against the simulated cluster when the lesson calls them. Their
+    /// requests and output are saved next to the lesson as a recording, which later runs replay. The programs run with
+    /// your permissions, so use this only for lessons that you trust
     #[arg(long, value_name = "A,B,…", value_delimiter = ',', value_parser = program)]
     record_programs: Vec<(String, PathBuf)>,
 }
@@ -32,7 +32,7 @@ fn program(name: &str) -> Result<(String, PathBuf), &'static str> {
         return Err("write the name of a program, and put its folder on the PATH");
     }
     if is_shell(name) {
-        return Err("the shell is always the simulated one; name the programs that its scripts call");
+        return Err("the shell is simulated and cannot be recorded; name the programs that the shell calls");
     }
     Ok((name.to_owned(), on_path(name).ok_or("it is not on the PATH")?))
 }

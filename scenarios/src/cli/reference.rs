@@ -7,17 +7,21 @@ use clap::{Args, ValueEnum};
 use super::error::CommandResult;
 use super::{FINE, print};
 
-/// Print the reference of script functions, of the command line, of the limits, or of wavetank.toml
+/// The arguments of `wavetank reference`.
 #[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  wavetank reference | less  read about the functions that a script can call
+  wavetank reference limits  list what wavetank does not simulate")]
 pub(super) struct ReferenceArgs {
-    /// Which reference
+    /// Which reference to print
     #[arg(value_name = "TOPIC", value_enum, default_value = "script")]
     topic: Topic,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Topic {
-    /// Every function of scripts, with an example
+    /// Every function that a script can call, with an example
     Script,
     /// Every command with its options
     Commands,
@@ -25,7 +29,7 @@ enum Topic {
     Limits,
     /// The keys of wavetank.toml
     Project,
-    /// The same as a JSON schema, for editors
+    /// The keys of wavetank.toml as a JSON schema, for editors
     ProjectSchema,
     /// The functions of scripts as a Rhai definition file, for editors
     Definitions,

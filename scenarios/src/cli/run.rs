@@ -25,62 +25,68 @@ use super::summary::{summary, summary_json};
 use super::terminal::{self, Terminal, print, print_json, write_stderr};
 use super::{FINE, assignment, next_steps, page, signals};
 
-/// Run a script, or the commands of a Markdown page
+/// The arguments of `wavetank run`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
+A script is a program in the language Rhai (NAME.rhai); `wavetank new NAME` writes one to start from. A lesson is a \
+Markdown file whose shell blocks wavetank runs in a simulated terminal. wavetank prints each command with its output, \
+and writes charts and a trace (the log of every step inside the cluster) to the output folder.
+
 Examples:
-  wavetank run my-lab.rhai
-  wavetank run my-lab.rhai --set replicas=50 --until 10m
+  wavetank run lesson.md                      run the commands of a lesson
+  wavetank run lesson.md --update             also write their outputs into the lesson
+  wavetank run my-lab.rhai --set replicas=50  run a script with another value of a setting
   wavetank run my-lab.rhai --seed 7 --profile production --out seed-7 --format svg,transcript
-  wavetank run lab.md --update
-  wavetank run lab.md --record-programs helm,python3")]
+  wavetank run lesson.md --record-programs helm,python3")]
 pub(super) struct RunArgs {
-    /// The script, or a page whose commands are typed at a terminal: Markdown, MDX, AsciiDoc, or a Killercoda scenario
+    /// The script (*.rhai) or the lesson to run. A lesson is Markdown, MDX, AsciiDoc or a Killercoda scenario
     #[arg(value_name = "SCRIPT")]
     script: PathBuf,
     #[command(flatten)]
     common: CommonArgs,
-    /// Value for a setting of the script; may be repeated
+    /// Set a parameter that the script declares with `setting(…)`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
     set: Vec<(String, String)>,
-    /// Latency profile, instead of the script's: laptop, production or slow-disk
+    /// Latency profile to use instead of the script's: laptop, production or slow-disk
     #[arg(long, value_name = "NAME")]
     profile: Option<String>,
-    /// KubeSchedulerConfiguration file, instead of the script's
+    /// KubeSchedulerConfiguration file to use instead of the script's
     #[arg(long, value_name = "FILE")]
     scheduler: Option<PathBuf>,
-    /// Output folder; files of an earlier run are replaced, all others are kept [default: out/<name of the script>]
+    /// Output folder. Files of an earlier run are replaced, and all other files are kept [default: out/<name of the
+    /// script>]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Files to write: svg and png are the charts, csv is the data of the time series, html is one page with everything
+    /// Which files to write, separated by commas
     #[arg(long, value_enum, value_delimiter = ',', default_value = "transcript,trace,svg,png,csv")]
     format: Vec<Format>,
-    /// What the timeline shows: the main events (low, normal), or every component and pod (high)
+    /// How much the timeline chart shows: the main events (low, normal), or every component and pod (high)
     #[arg(long, value_name = "LEVEL", default_value = "normal", value_parser = chart_request::detail)]
     detail: Detail,
-    /// TrueType or OpenType font for characters that the built-in font lacks; may be repeated
+    /// TrueType or OpenType font for characters that are not in the built-in font; may be repeated
     #[arg(long, value_name = "FILE")]
     font: Vec<PathBuf>,
-    /// Write the outputs into the page, below their commands
+    /// Write each command's output into the lesson, below the command
     #[arg(long)]
     update: bool,
-    /// For a page: write the result of each command into this file, as a JSON list
+    /// For a lesson: write the result of each command to this file, as a JSON list
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Older spelling of --output
     #[arg(long, value_name = "FILE", hide = true, conflicts_with = "output")]
     report: Option<PathBuf>,
-    /// Folder with saved downloads, stored as HOST/PATH, in addition to `_urls` next to the script; may be repeated
+    /// Another folder with saved downloads, stored as HOST/PATH. The folder `_urls` next to the script is always used.
+    /// May be repeated
     #[arg(long, value_name = "DIR")]
     offline: Vec<PathBuf>,
     #[command(flatten)]
     programs: RecordPrograms,
     #[command(flatten)]
     controllers: AllowController,
-    /// Print only the summary, without the transcript and the next steps
+    /// Print only the summary, without the commands, their output and the suggested next steps
     #[arg(long, short)]
     quiet: bool,
-    /// Print the summary as JSON, without the transcript
+    /// Print only the summary, as JSON
     #[arg(long)]
     json: bool,
 }
@@ -88,16 +94,16 @@ pub(super) struct RunArgs {
 /// Arguments that `run`, `compare` and `test` share.
 #[derive(Debug, Args)]
 pub(super) struct CommonArgs {
-    /// Random seed, instead of the script's
+    /// Seed for all random choices, instead of the script's. The same seed gives the same run
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true)]
     seed: Option<u64>,
-    /// Virtual time at which a script is stopped [default: 1h, for pages 24h]
+    /// Stop after this much virtual (simulated) time, such as 10m [default: 1h; for lessons 24h]
     #[arg(long, value_name = "TIME", value_parser = horizon)]
     until: Option<Nanos>,
-    /// Raise a limit for scripts, such as operations=1000000000; may be repeated
+    /// Raise a resource limit of scripts, such as operations=1000000000; may be repeated
     #[arg(long, value_name = "NAME=NUMBER")]
     limit: Vec<String>,
-    /// Shuffle simultaneous events with this seed, to check that no result depends on their order
+    /// Shuffle the order of simultaneous events with this seed, to check that no result depends on that order
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true)]
     shuffle_ties: Option<u64>,
     #[command(flatten)]
@@ -170,12 +176,12 @@ fn prepare(args: &RunArgs) -> Result<Prepared, CommandError> {
     ];
     if let Some((_, option, hint)) = for_pages.into_iter().find(|(given, ..)| *given && !script.is_page()) {
         let path = args.script.display();
-        let message = format!("{option} is for Markdown pages (*.md), not for the script {path}");
+        let message = format!("{option} is for Markdown lessons (*.md), not for the script {path}");
         return Err(CommandError::user(message).with_hints(hint.map(Hint::new)));
     }
     if script.is_page() && page::has_nothing_to_run(&script.text) {
-        let what = "commands are in blocks such as ```sh, or follow a `$ `";
-        return Err(CommandError::user(format!("the page {} has no commands: {what}", args.script.display())));
+        return Err(CommandError::user(format!("the lesson {} has no commands", args.script.display()))
+            .with_hint("put the commands into a code block that begins with ```sh, or write `$ ` before each"));
     }
     if args.update {
         page::check_updatable(&args.script)?;
@@ -232,7 +238,7 @@ pub(super) fn run(args: &RunArgs) -> CommandResult {
     match (&run.session, run.transcript.text()) {
         (None, _) if !run.reports.is_empty() => Ok(run.exit_code()),
         (None, "") if !interrupted => {
-            let problem = "it makes no cluster and prints nothing; `wavetank new NAME` writes a script to start from";
+            let problem = "it starts no cluster and prints nothing; `wavetank new NAME` writes a script to start from";
             Err(CommandError::user(format!("the script {} does nothing: {problem}", args.script.display())))
         }
         _ => Ok(keep(&run, took, args, &prepared)),

@@ -29,27 +29,28 @@ use super::error::{CommandError, CommandResult, ErrorKind};
 use super::strict::Strict;
 use super::{CRASHED, ERROR, FINE, assignment, print, signals, write_stderr};
 
-/// Let real clients talk to a simulated cluster: kubectl, helm, client libraries, etcdctl
+/// The arguments of `wavetank serve`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The server listens on this machine only, unless --address says otherwise, and answers only clients with the credentials of its kubeconfig, which are new with each start. \
-Virtual time runs at real speed.
+The server listens only on this machine, unless you give --address. It answers only clients that have the credentials \
+from its kubeconfig, which are new at each start. Virtual time runs at real speed, unless you give --speed.
 
 Examples:
-  wavetank serve                                        three workers; writes wavetank.kubeconfig
-  wavetank serve my-lab.rhai --speed 10x                the cluster as the script leaves it, ten times as fast
-  wavetank serve --bare -- go test ./...                only etcd and the API server, as with envtest
-  wavetank serve -- ./test.sh                           runs a command with KUBECONFIG set; exits with its code
-  wavetank serve --controller \"python3 operator.py\"     starts a controller that `wavetank ctl crash` can kill
-  wavetank serve --record session.rhai                  records all requests; `wavetank run session.rhai` repeats them")]
+  wavetank serve                          start three workers, and write wavetank.kubeconfig
+  wavetank serve -- ./test.sh             run a command with KUBECONFIG set; exit with its code
+  wavetank serve my-lab.rhai --speed 10x  run the script, then serve its cluster ten times as fast
+  wavetank serve --bare -- go test ./...  start only etcd and the API server, as envtest does
+  wavetank serve --record session.rhai    save all requests as a script for `wavetank run`
+  wavetank serve --controller \"python3 operator.py\"")]
 pub(super) struct ServeArgs {
-    /// Script, or Markdown page, that sets up the cluster [default: a cluster like kind's, with three workers]
+    /// Script or lesson that sets up the cluster [default: a cluster like one that kind creates, with three workers]
     #[arg(value_name = "SCRIPT")]
     script: Option<PathBuf>,
     /// Run only etcd and the API server, as envtest does: no controllers, scheduler or nodes
     #[arg(long, conflicts_with = "script")]
     bare: bool,
-    /// File for the kubeconfig, removed at the end [default: wavetank.kubeconfig; with a command, a temporary one]
+    /// Where to write the kubeconfig, which is removed at the end [default: wavetank.kubeconfig; with a COMMAND, a
+    /// temporary file]
     #[arg(long, value_name = "FILE")]
     kubeconfig: Option<PathBuf>,
     /// Also put a client certificate into the kubeconfig, for clients that expect one
@@ -58,25 +59,25 @@ pub(super) struct ServeArgs {
     /// Address that the API server and etcd listen on; 0.0.0.0 means all interfaces
     #[arg(long, value_name = "IP", default_value = "127.0.0.1")]
     address: IpAddr,
-    /// Port on this machine [default: any free one]
+    /// Port of the API server [default: any free port]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     port: u16,
-    /// Port of etcd on this machine [default: any free one]
+    /// Port of etcd [default: any free port]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     etcd_port: u16,
     /// Speed of virtual time: 1x, 10x, 0.5x, or max
     #[arg(long, value_name = "FACTOR", default_value = "1x")]
     speed: Speed,
-    /// Record the session as a script that repeats it
+    /// Save all requests to this file as a session script, which `wavetank run` can repeat
     #[arg(long, value_name = "FILE", conflicts_with_all = ["controller", "allow_controller"])]
     record: Option<PathBuf>,
-    /// Random seed, instead of the script's
+    /// Seed for all random choices, instead of the script's
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Latency profile, instead of the script's: laptop, production or slow-disk
+    /// Latency profile to use instead of the script's: laptop, production or slow-disk
     #[arg(long, value_name = "NAME")]
     profile: Option<String>,
-    /// Value for a setting of the script; may be repeated
+    /// Set a parameter that the script declares with `setting(…)`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
     set: Vec<(String, String)>,
     #[command(flatten)]
@@ -101,7 +102,8 @@ const NODES: &str = r#"[
 /// The cluster for `--bare`.
 const BARE: &str = "cluster(#{ only: \"api-server\" });\n";
 /// Said after a crash.
-const AFTER_CRASH: &str = "the cluster goes on, but the interrupted work is lost; start it again for reliable results";
+const AFTER_CRASH: &str =
+    "the cluster keeps running, but the interrupted work is lost; restart it for reliable results";
 
 /// Runs the command.
 pub(super) fn serve(args: &ServeArgs) -> CommandResult {
@@ -121,10 +123,10 @@ pub(super) fn serve(args: &ServeArgs) -> CommandResult {
     if let Some(record) = &args.record
         && script::is_page(&record.to_string_lossy()) != script.is_page()
     {
-        let (kind, ending) = if script.is_page() { ("page", "md") } else { ("script", "rhai") };
+        let (kind, ending) = if script.is_page() { ("lesson", "md") } else { ("script", "rhai") };
         let name = record.with_extension(ending);
         return Err(CommandError::user(format!(
-            "the recording is a {kind}, as what it begins with: name it {}",
+            "the session starts from a {kind}, so --record must write a {kind} too: name it {}",
             name.display()
         )));
     }
@@ -174,7 +176,7 @@ pub(super) fn serve(args: &ServeArgs) -> CommandResult {
         None => {
             print(&format!(
                 "The cluster is at https://{}. In another terminal:\n\n  {}\n  kubectl get nodes\n\nFor etcdctl:\n\n  {}\n  \
-                 {}\n\nIts page, with its faults as buttons; the link works once:\n\n  {}\n\nCtrl-C stops it.\n",
+                 {}\n\nTo watch it and inject faults in a browser (the link works once):\n\n  {}\n\nCtrl-C stops it.\n",
                 server.address,
                 export(&credentials.kubeconfig()),
                 export(&credentials.etcdctl()[..2]),
@@ -231,7 +233,10 @@ fn reachable(address: IpAddr) -> IpAddr {
 fn begin_recording(path: &Path) -> Result<(Growing, File), CommandError> {
     let old = || UserFiles::real().unrecorded().read(path).unwrap_or_default();
     if path.exists() && !(path.is_file() && script::recorded::options(&old()).is_some()) {
-        return Err(CommandError::user(format!("{} exists, and is no recording; choose another file", path.display())));
+        return Err(CommandError::user(format!(
+            "{} exists, and is not a session script; choose another file",
+            path.display()
+        )));
     }
     Ok(Growing::create(path)?)
 }

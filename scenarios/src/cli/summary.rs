@@ -82,12 +82,12 @@ fn commands(page: &PageRun) -> Vec<Entry> {
     page.skipped().for_each(|(_, reason)| *reasons.entry(reason).or_default() += 1);
     let left_out: usize = reasons.values().sum();
     let ran = page.outcomes.len() - left_out;
-    let mut lines = vec![("commands", format!("{ran} of {all} of the page ran"))];
+    let mut lines = vec![("commands", format!("{ran} of {all} of the lesson ran"))];
     lines.extend(listed("left out", reasons.into_iter().map(|(reason, count)| format!("{count}: {reason}"))));
 
     let programs = page.programs_to_record().join(",");
     if !programs.is_empty() {
-        lines.push(("", format!("if you trust the page, run it once with --record-programs {programs}")));
+        lines.push(("", format!("if you trust the lesson, run it once with --record-programs {programs}")));
     }
 
     lines.extend(listed("not typed", untyped(&page.page)));

@@ -20,32 +20,38 @@ use super::threads::{jobs, pool};
 use super::{FAILED, FINE, print, print_json};
 use simulation::number::counted;
 
-/// Test the simulator itself on random clusters with random workloads and faults
+/// The arguments of `wavetank swarm`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-This looks for bugs in wavetank, and reads none of your files. To test your own manifests, use `wavetank check`.
+This command looks for bugs in wavetank, and reads none of your files. To test your own manifests, use `wavetank \
+check`.
 
-A seed is a number from which a cluster is generated, with workloads, operations such as drains, and faults. The same seed \
-always gives the same run. Nodes, zones, links, disks, \
-registries, webhooks and containers fail, among others. After --virtual-time, all faults are repaired, and the run \
-continues until the cluster is idle.
+From each seed, wavetank generates a cluster with workloads, operations such as drains, and faults. The same seed \
+always gives the same run. The faults hit nodes, zones, network links, disks, registries, webhooks and containers, \
+among others. After --virtual-time, all faults are repaired, and the run continues until the cluster is idle.
 
-Checked during the run: no pod runs twice, rollouts keep maxSurge and maxUnavailable, evictions respect disruption budgets, no node is \
-overcommitted, no acknowledged write is lost, the etcd members agree, no cache is ahead of etcd, quotas hold, addresses are unique, \
-no node gives more CPU than it has, no packet passes a policy that forbids it. Checked at the end: every \
-workload has reached its desired state, user requests are answered, and nothing changes any more. A table counts operations and faults; \
-a kind that never occurred has not been tested.
+During the run, wavetank checks these invariants:
+  no pod runs twice
+  rollouts respect maxSurge and maxUnavailable, and evictions respect disruption budgets
+  no node is overcommitted, or gives out more CPU than it has
+  no acknowledged write is lost, the etcd members agree, and no cache is ahead of etcd
+  quotas are respected, and addresses are unique
+  no packet passes a policy that forbids it
 
-For a seed that fails, the command that repeats it is printed. --only and --without take the names in that table; `crash-2` is the second \
-crash of a seed. Leaving one out does not change the others.
+At the end, wavetank checks that every workload has reached its desired state, that user requests are answered, and \
+that nothing changes any more. A table then counts the operations and faults of each kind. A kind that never occurred \
+has not been tested.
+
+For each seed that fails, wavetank prints the command that repeats it. --only and --without accept the names in the \
+table, and `crash-2` means the second crash of a seed. Leaving out one step does not change the other steps.
 
 Examples:
   wavetank swarm --seeds 1..200
-  wavetank swarm --seed 4711 --out out/4711       repeat it; write its steps and trace
-  wavetank swarm --seed 4711 --shrink             remove steps that the failure does not need
+  wavetank swarm --seed 4711 --out out/4711  repeat one seed, and write its steps and trace
+  wavetank swarm --seed 4711 --shrink        remove the steps that its failure does not need
   wavetank swarm --seeds 1..50 --virtual-time 10m --only deployment,drain,budget,power")]
 pub(super) struct SwarmArgs {
-    /// Seeds to run: 1..200 or 1,3-5,7
+    /// Seeds to run, such as 1..200 or 1,3-5,7
     #[arg(long, value_name = "SEEDS", value_parser = seeds, default_value = "1..20")]
     seeds: SeedList,
     /// Run a single seed
@@ -54,13 +60,13 @@ pub(super) struct SwarmArgs {
     /// Number of seeds to run in parallel [default: number of cores]
     #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
-    /// How long operations and faults go on, in simulated time
+    /// How long operations and faults continue, in virtual (simulated) time
     #[arg(long = "virtual-time", alias = "for", value_name = "TIME", default_value = "3m", value_parser = length)]
     length: Nanos,
     /// Use only these workloads, operations and faults, such as deployment,drain,power [default: a random choice]
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     only: Vec<String>,
-    /// Leave out these kinds, or single steps such as crash-2
+    /// Leave out these kinds of workloads, operations and faults, or single steps such as crash-2
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     without: Vec<String>,
     /// For each seed that fails, remove steps that the failure does not need
@@ -74,7 +80,8 @@ pub(super) struct SwarmArgs {
     /// Print a line for each seed
     #[arg(long, short)]
     verbose: bool,
-    /// Write the steps and the event log (trace) of each seed that fails to this folder; with --seed, also if it passes
+    /// Write the steps and the trace (event log) of each failing seed to this folder. With --seed, they are also
+    /// written if the seed passes
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }

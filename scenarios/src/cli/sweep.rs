@@ -27,6 +27,7 @@ use sweep::work::{Stopped, Work};
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_reports::Theme;
 
+use super::compare::{self, CompareArgs};
 use super::error::{CommandError, CommandResult};
 use super::run::{CommonArgs, clock, profile};
 use super::seeds::note_single;
@@ -37,55 +38,73 @@ use super::{ERROR, FINE, print, print_json, signals, write_stderr};
 use crate::scheduler_file::from_file;
 use simulation::number::counted;
 
-/// Run a script with many seeds and settings; report medians and confidence intervals
+/// The arguments of `wavetank sweep`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Each combination of the settings runs with each seed, on all cores. The report has the metrics that the script records with \
-measure(\"name\", value), and the standard ones of `wavetank compare`.
+wavetank runs each combination of the settings with each seed, on all cores. The report gives medians and confidence \
+intervals for the metrics that the script records with measure(\"name\", value), and for the standard metrics.
 
-A finished run is stored at once. The same command resumes where an interrupted sweep stopped, and more seeds or values only add runs. \
-Results of another version of the script are refused, never mixed in.
+Each finished run is stored immediately. If a sweep is interrupted, the same command resumes it. If you add seeds or \
+values, only the new runs are made. wavetank refuses to mix results of different versions of the script.
 
---set and --vary mean the same here: a comma separates values, and `\\,` is a comma within one. --set profile=… is the same \
-as --profile, unless the script has a setting of that name.
+In --set and --vary, a comma separates values, and `\\,` is a comma within a value. `--set profile=…` is the same as \
+--profile, unless the script has a setting named profile.
 
-With --shard, several machines share the work: each runs its part, in one shared folder or in folders of their own, and \
-`wavetank merge` makes the report.
+With --shard, several machines share the work. Each machine runs its part, in a shared folder or in its own. \
+`wavetank merge` then makes the report.
+
+With --compare, wavetank makes a quick comparison instead of statistics, by default with only the script's own seed. \
+You can vary the scheduler and one setting. The table shows these standard metrics: used nodes, spread of the pods \
+over nodes and zones, utilisation of the used nodes, stranded resources (free, but too little on any single node for \
+the largest pod), how long pods were pending (p50, p95, p99), time without pods, restarts and lost requests. With \
+several seeds, the table shows averages, and percentiles over all runs together. runs.svg and runs.png show the first \
+seed of the first four configurations on one time axis. A comparison cannot be resumed, and a failed expectation does \
+not change its exit code.
 
 Examples:
-  wavetank sweep my-lab.rhai --set replicas=1,10,100 --profile laptop,production --seeds 1..200
-  wavetank sweep my-lab.rhai --scheduler spread.yaml --scheduler pack.yaml
+  wavetank sweep my-lab.rhai --seeds 1..200
+  wavetank sweep my-lab.rhai --set replicas=1,10,100 --profile laptop,production
+  wavetank sweep my-lab.rhai --compare --scheduler spread.yaml --scheduler pack.yaml
+  wavetank sweep my-lab.rhai --compare --vary strategy=LeastAllocated,MostAllocated --seeds 1..5
   wavetank sweep my-lab.rhai --seeds 1..10000 --shard 2/8 --out results
 
 Exit codes:
   0  all runs have finished, and all expectations held
   1  an expectation failed in some run
   2  the command or the script has an error, or results could not be written
-  3  the simulator crashed in some run; the others are not affected
+  3  the simulator crashed in some run; the other runs are not affected
   4  runs are missing after --wait")]
 pub(super) struct SweepArgs {
-    /// The script
+    /// The script to run
     #[arg(value_name = "SCRIPT")]
     script: PathBuf,
-    /// One or more values for a setting of the script; may be repeated for others
+    /// One or more values to try for a parameter that the script declares with `setting(…)`; repeat --set for other
+    /// parameters
     #[arg(long, value_name = "NAME=A,B,…", value_parser = Setting::parse)]
     set: Vec<Setting>,
     /// The same as --set
     #[arg(long, value_name = "NAME=A,B,…", value_parser = Setting::parse)]
     vary: Vec<Setting>,
-    /// One or more latency profiles, instead of the script's: laptop, production or slow-disk
+    /// One or more latency profiles to use instead of the script's: laptop, production or slow-disk
     #[arg(long, value_name = "A,B,…", value_parser = profiles)]
     profile: Option<Setting>,
-    /// KubeSchedulerConfiguration to compare, instead of the script's; repeat it for each
+    /// KubeSchedulerConfiguration file to try instead of the script's; repeat --scheduler for each file
     #[arg(long, value_name = "FILE")]
     scheduler: Vec<PathBuf>,
-    /// Seeds for each combination: 1..200 or 1,3-5,7. A number alone is that seed [default: 1..100]
+    /// Seeds for each combination, such as 1..200 or 1,3-5,7; a single number means only that seed [default: 1..100;
+    /// with --compare, the script's seed]
     #[arg(long, value_name = "SEEDS", value_parser = Seeds::parse, conflicts_with = "seed")]
     seeds: Option<Seeds>,
+    /// Instead of statistics, show a few configurations side by side in one table, and draw their runs on one time axis
+    #[arg(long, conflicts_with_all = OF_STATISTICS)]
+    compare: bool,
+    /// With --compare: TOML file that describes the chart of the runs, as for `wavetank chart`
+    #[arg(long, value_name = "FILE", requires = "compare", conflicts_with_all = OF_STATISTICS)]
+    figure: Option<PathBuf>,
     /// Run only this part of the sweep: 2/8 is the second of eight
     #[arg(long, value_name = "I/N", value_parser = Shard::parse)]
     shard: Option<Shard>,
-    /// Number of runs at the same time [default: number of cores]
+    /// Number of runs to make in parallel [default: number of cores]
     #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
     /// Resume where an earlier sweep stopped; this is the default
@@ -97,10 +116,10 @@ pub(super) struct SweepArgs {
     /// Delete earlier results in the folder and start again
     #[arg(long, conflicts_with_all = ["resume", "retry_failed", "shard", "dry_run"])]
     restart: bool,
-    /// Output folder [default: out/<name of the script>-sweep]
+    /// Output folder [default: out/<name of the script>-sweep; with --compare, out/<name of the script>-compared]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Print the report as JSON, as in sweep.json
+    /// Print the report as JSON
     #[arg(long)]
     json: bool,
     #[command(flatten)]
@@ -114,10 +133,10 @@ pub(super) struct SweepArgs {
 /// How the charts of a sweep look.
 #[derive(Debug, Args)]
 pub(super) struct ChartOptions {
-    /// Charts with light text on a dark background
+    /// Draw charts with light text on a dark background
     #[arg(long)]
     dark: bool,
-    /// TrueType or OpenType font for characters that the built-in font lacks; may be repeated
+    /// TrueType or OpenType font for characters that are not in the built-in font; may be repeated
     #[arg(long, value_name = "FILE")]
     font: Vec<PathBuf>,
 }
@@ -129,6 +148,8 @@ impl ChartOptions {
     }
 }
 
+/// The options that have no meaning with `--compare`.
+const OF_STATISTICS: [&str; 7] = ["shard", "jobs", "resume", "retry_failed", "restart", "dark", "on"];
 /// Default seeds. With 100 of them, the interval in which the 95th percentile lies has two ends.
 const SEEDS: &str = "1..100";
 /// Width of the charts. Narrower than those of a run: they stand in reports and on pages. [px]
@@ -210,7 +231,7 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
     let grid = Grid(grid);
     if grid.len() > MAX_CONFIGURATIONS {
         return Err(CommandError::user(format!(
-            "{} combinations of settings are more than {MAX_CONFIGURATIONS}",
+            "{} combinations of settings are more than the limit of {MAX_CONFIGURATIONS}",
             grid.len()
         )));
     }
@@ -221,7 +242,9 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
     };
     let runs = grid.len().saturating_mul(seeds.as_slice().len());
     if runs > MAX_RUNS {
-        return Err(CommandError::user(format!("{runs} runs are more than {MAX_RUNS}; take fewer seeds or values")));
+        return Err(CommandError::user(format!(
+            "{runs} runs are more than the limit of {MAX_RUNS}; use fewer seeds or values"
+        )));
     }
     if let (Some(_), [seed]) = (&args.seeds, seeds.as_slice()) {
         note_single(*seed);
@@ -273,7 +296,37 @@ impl Prepared {
 }
 
 /// Runs the command.
-pub(super) fn sweep(args: &SweepArgs) -> CommandResult {
+pub(super) fn sweep(args: SweepArgs) -> CommandResult {
+    if args.compare { compare::compare(&to_compare(args)?) } else { swept(&args) }
+}
+
+fn to_compare(args: SweepArgs) -> Result<CompareArgs, CommandError> {
+    let (varied, fixed): (Vec<_>, Vec<_>) = args.set.into_iter().partition(|setting| setting.values.len() > 1);
+    let mut varied = varied.into_iter().chain(args.vary).map(|Setting { name, values }| (name, values));
+    let mut profiles = args.profile.into_iter().flat_map(|setting| setting.values);
+    let (vary, profile) = (varied.next(), profiles.next());
+    if varied.next().is_some() || profiles.next().is_some() {
+        return Err(CommandError::user("--compare can vary only the scheduler and one setting of the script")
+            .with_hint("leave out --compare to vary several settings, or the profile"));
+    }
+
+    let seeds = args.seeds.map(|seeds| compare::seeds(&seeds.to_string())).transpose().map_err(CommandError::user)?;
+    Ok(CompareArgs {
+        script: args.script,
+        scheduler: args.scheduler,
+        vary,
+        seeds,
+        set: fixed.into_iter().map(|setting| (setting.name, setting.values.concat())).collect(),
+        profile,
+        figure: args.figure,
+        json: args.json,
+        out: args.out,
+        font: args.charts.font,
+        common: args.common,
+    })
+}
+
+fn swept(args: &SweepArgs) -> CommandResult {
     args.cluster.check()?;
     if args.json && args.cluster.returns_early() {
         return Err(CommandError::user("--json prints the report, so with --on it needs --wait"));

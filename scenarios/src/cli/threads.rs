@@ -46,7 +46,7 @@ fn build(jobs: usize, largest_stack: usize) -> Result<rayon::ThreadPool, Command
         rayon::ThreadPoolBuilder::new().num_threads(jobs).stack_size(stack(address_space(), count, largest_stack));
     pool.build().map_err(|error| {
         CommandError::user(format!("cannot start {count} threads: {error}")).with_hint(
-            "there is too little memory or address space (ulimit -v), or a limit on processes; take fewer --jobs",
+            "there is too little memory or address space (ulimit -v), or a limit on processes; use fewer --jobs",
         )
     })
 }

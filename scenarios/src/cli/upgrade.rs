@@ -6,19 +6,21 @@ const HEADING: &str = "Options of upgrades";
 
 #[derive(Debug, Args)]
 pub(super) struct UpgradeOptions {
-    /// Upgrade as this cloud does: eks, gke, aks, karpenter, other or none [default: by the labels of each node]
+    /// Upgrade nodes the way this provider does: eks, gke, aks, karpenter, other or none [default: detected from the
+    /// labels of each node]
     #[arg(long, value_name = "NAME", help_heading = HEADING)]
     cloud: Option<String>,
-    /// Nodes at a time that are replaced by new ones, such as 2 or 25% [default: the cloud's, or 0]
+    /// How many nodes at a time are replaced by new nodes, such as 2 or 25% [default: the provider's value, or 0]
     #[arg(long, value_name = "N", help_heading = HEADING)]
     max_surge: Option<String>,
-    /// Nodes at a time that are rebooted; EKS and Karpenter replace them [default: 1, or 0 with a surge]
+    /// How many nodes at a time are rebooted; EKS and Karpenter replace them instead [default: 1, or 0 with a surge]
     #[arg(long, value_name = "N", help_heading = HEADING)]
     max_unavailable: Option<String>,
-    /// Maximum time for the drain of a node [default: the cloud's, or as long as it makes progress]
+    /// Time limit for draining one node [default: the provider's limit, or none while the drain makes progress]
     #[arg(long, value_name = "DURATION", help_heading = HEADING)]
     drain_timeout: Option<String>,
-    /// After that time: skip the node, stop the upgrade, or force the pods out [default: the cloud's, or skip]
+    /// What to do when a drain times out: skip the node, stop the upgrade, or force the pods out [default: the
+    /// provider's behaviour, or skip]
     #[arg(long, value_name = "skip|stop|force", help_heading = HEADING)]
     on_timeout: Option<String>,
 }

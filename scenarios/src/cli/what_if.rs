@@ -26,10 +26,12 @@ use what_if::{Asked, EXAMPLES, SETTLE, patch};
 
 use super::asking::{self, ClusterOptions, Meter};
 use super::error::{CommandError, CommandResult};
+use super::figure::is_bitmap;
+use super::mix_ups::{hint_for_missing, hints_for_manifests};
 use super::object;
+use super::shell_words::word;
 use super::strict::{self, Strict};
 use super::upgrade::UpgradeOptions;
-use super::why::is_bitmap;
 use super::{FAILED, FINE, print, print_json, write_stderr};
 
 /// Pixels of a bitmap per unit of the drawing.
@@ -39,14 +41,16 @@ const MAX_CHANGES: usize = 3;
 /// The heading of the options that belong to one question.
 const OF_QUESTIONS: &str = "Options of questions";
 
-/// Simulate a drain, an outage, an upgrade or another change on a saved cluster
+/// The arguments of `wavetank what-if`.
 #[derive(Debug, Args)]
 #[command(after_help = help())]
 pub(super) struct WhatIfArgs {
-    /// The cluster, if it is not named before the question; may be repeated [default: from wavetank.toml]
+    /// Another way to name the cluster, instead of before the question; may be repeated [default: the paths in
+    /// wavetank.toml]
     #[arg(long = "cluster", alias = "from", value_name = "FILE")]
     from: Vec<PathBuf>,
-    /// Seeds to run: 1..20 or 1,3-5,7; the answer is a range over them. A number alone is a count: 5 is 1..5
+    /// Seeds to run, such as 1..20 or 1,3-5,7; a single number N means 1..N. The answer gives the range of results over
+    /// all seeds
     #[arg(long, value_name = "SEEDS", default_value = "1..20", value_parser = asking::seeds)]
     seeds: SeedList,
     /// Run a single seed
@@ -54,29 +58,31 @@ pub(super) struct WhatIfArgs {
     seed: Option<u64>,
     #[command(flatten)]
     cluster: ClusterOptions,
-    /// Price of a node per hour, by its instance type; may be repeated
+    /// Hourly price of a node of this instance type, such as m5.large=0.096; may be repeated
     #[arg(long, value_name = "TYPE=PRICE", value_parser = price)]
     price: Vec<(String, f64)>,
-    /// First apply the patches in this file to the simulated cluster, such as those from --save-patch
+    /// Apply the patches in this file to the simulated cluster before the question, for example a file from
+    /// --save-patch
     #[arg(long, value_name = "FILE")]
     patch: Option<PathBuf>,
-    /// Write the suggested fix (remedy) into this file, as patches for kustomize or --patch
+    /// Write the suggested fix (remedy) to this file, as patches for kustomize or --patch
     #[arg(long, value_name = "FILE", conflicts_with_all = ["print", "no_remedies"])]
     save_patch: Option<PathBuf>,
-    /// Do not search for fixes (remedies), which can take longer than the question
+    /// Do not search for fixes (remedies). That search can take longer than answering the question
     #[arg(long)]
     no_remedies: bool,
-    /// Print the script that answers the question, instead of running it; `wavetank sweep` takes it
+    /// Print the script that would answer the question, instead of running it. You can pass that script to `wavetank
+    /// sweep`
     #[arg(long)]
     print: bool,
-    /// Draw the available pods with and without the change, for the worst seed, into this file: .svg or .png
+    /// Write a chart to this .svg or .png file: the available pods with and without the change, for the worst seed
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     file: Option<PathBuf>,
-    /// List every finding and every change of a remedy, and tables of the workloads and where their pods went
+    /// List every finding and every change of a remedy, with tables of the workloads and of where their pods moved
     #[arg(long)]
     details: bool,
-    /// Exit with code 1 if any seed has this verdict or a worse one: degraded, blocked or outage; also if nothing could
-    /// be evaluated, or a changed object could not
+    /// Exit with code 1 if any seed has this verdict or a worse one: degraded, blocked or outage. The command also
+    /// fails if wavetank could not evaluate a changed object, or could evaluate nothing
     #[arg(long, value_name = "VERDICT", value_parser = asking::harmful)]
     fail_on: Option<Level>,
     /// Print the answer as JSON
@@ -86,16 +92,18 @@ pub(super) struct WhatIfArgs {
     strict: Strict,
     #[command(flatten)]
     upgrade: UpgradeOptions,
-    /// With `interrupt`: time from the notice until the machines are off [default: the cloud's]
+    /// With `interrupt`: time from the provider's notice until the machines are turned off [default: the provider's
+    /// notice period]
     #[arg(long, value_name = "DURATION", help_heading = OF_QUESTIONS)]
     notice: Option<String>,
-    /// With `add` and `replace`: the CPUs of the new nodes
+    /// With `add` and `replace`: number of CPUs of each new node
     #[arg(long, value_name = "N", help_heading = OF_QUESTIONS)]
     cpu: Option<String>,
-    /// With `add` and `replace`: their memory, such as 32Gi
+    /// With `add` and `replace`: memory of each new node, such as 32Gi
     #[arg(long, value_name = "SIZE", help_heading = OF_QUESTIONS)]
     memory: Option<String>,
-    /// With `add` and `replace`: their instance type, for --price; it gives their size if a node has it
+    /// With `add` and `replace`: instance type of the new nodes, for --price. If an existing node has this type, the
+    /// new nodes get its size
     #[arg(long = "type", value_name = "TYPE", help_heading = OF_QUESTIONS)]
     instance_type: Option<String>,
     /// With `apply` and `delete`: the manifests, as a file, a folder, or - for standard input
@@ -104,10 +112,12 @@ pub(super) struct WhatIfArgs {
     /// With `apply` and `delete`: a folder with a kustomization
     #[arg(long, short = 'k', value_name = "DIR", conflicts_with = "filename", help_heading = OF_QUESTIONS)]
     kustomize: Option<String>,
-    /// The namespace of a chart, a workload, and manifests and patches that have none; or write shop:deployment/web
+    /// Namespace of the Helm chart or the workload, and of manifests and patches that do not name one. For a workload
+    /// you can also write shop:deployment/web
     #[arg(long, short, value_name = "NAME", help_heading = OF_QUESTIONS)]
     namespace: Option<String>,
-    /// Manifests, a chart or a saved cluster, as for `check`, and then the question; see below
+    /// Manifests, a Helm chart or a saved cluster, followed by a question such as `drain worker-2`; --help lists the
+    /// questions
     #[arg(value_name = "[CLUSTER] QUESTION", required = true)]
     question: Vec<String>,
 }
@@ -120,12 +130,24 @@ impl WhatIfArgs {
         let start = self.question.iter().position(is_question);
         let paths = self.question.iter().take_while(is_path).count();
         // After a misspelt question, a later word may happen to be a verb. A missing file has a path's punctuation.
-        let is_plausible = |start: &usize| *start <= paths || self.question[paths].contains(['.', '/', '\\']);
+        let is_missing_file =
+            |word: &String| word.contains(['.', '/', '\\']) || hint_for_missing(word.as_ref()).is_some();
+        let is_plausible = |start: &usize| *start <= paths || is_missing_file(&self.question[paths]);
         self.question.split_at(start.filter(is_plausible).unwrap_or(paths))
     }
 
     fn cluster_paths(&self) -> Vec<PathBuf> {
         self.split_arguments().0.iter().map(PathBuf::from).chain(self.from.iter().cloned()).collect()
+    }
+
+    /// The question with a cluster in front of it. The cluster may have been named after the question.
+    fn example(&self) -> String {
+        let (cluster, question) = match self.question.as_slice() {
+            [verb, ..] if verb == "fit" => ("cluster.yaml", &self.question[..]),
+            [question @ .., last] if !hints_for_manifests(last.as_ref()).is_empty() => (last.as_str(), question),
+            question => ("cluster.yaml", question),
+        };
+        question.iter().fold(format!("what-if {}", word(cluster)), |line, next| format!("{line} {}", word(next)))
     }
 
     /// The question with its options. One argument may hold the whole of it.
@@ -165,14 +187,16 @@ fn help() -> String {
     let questions: String = EXAMPLES.lines().map(|line| format!("  {line}\n")).collect();
     format!(
         "Questions:\n{questions}
-POOL is one or more of: a node, the beginning of node names, zone/NAME, a pool of EKS, GKE, AKS or Karpenter, a label \
-selector such as pool=web, spot, workers, all. `2 of POOL` and `25% of POOL` select a part of the pool.
+POOL selects nodes. Write one or more of these: a node's name, a prefix of node names, zone/NAME, the name of a node \
+pool (EKS, GKE, AKS or Karpenter), a label selector such as pool=web, or one of the words `spot`, `workers` and `all`. \
+`2 of POOL` and `25% of POOL` select a part of the pool.
 
-Save a cluster with:
+To save your real cluster in a file, run:
   {SAVE_COMMAND}
 
 Examples:
   wavetank what-if cluster.yaml drain worker-2
+  wavetank what-if cluster.yaml lose zone/b for 10m
   wavetank what-if deploy/ apply -f new.yaml
   wavetank what-if cluster.yaml --print lose zone/b for 10m > zone.rhai"
     )
@@ -195,12 +219,13 @@ pub(super) fn what_if(args: &WhatIfArgs) -> CommandResult {
 fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> CommandResult {
     if let (paths, []) = args.split_arguments() {
         let problem = CommandError::user(format!("a question is required after {}", paths.join(" ")));
-        return Err(problem.with_hint(format!("write one of these:\n{EXAMPLES}")));
+        let example = format!("for example: `wavetank what-if {} drain NODE`", paths.join(" "));
+        return Err(problem.with_hint(example).with_hint(format!("write one of these:\n{EXAMPLES}")));
     }
     let words = args.words()?;
     let is_file = |pair: &&[String]| ["-f", "-k", "fit"].contains(&&*pair[0]);
     let named: Vec<PathBuf> = words.windows(2).filter(is_file).map(|pair| PathBuf::from(&pair[1])).collect();
-    let origin = args.cluster.origin(&args.cluster_paths())?;
+    let origin = args.cluster.origin(&args.cluster_paths(), &args.example())?;
     let mut cluster = args.cluster.read(&origin, &named, args.namespace.as_deref(), meter)?;
     let asked = cluster.read_and_fit(&words)?;
     // What the user names may be a link to anywhere. If it is missing, kubectl says so.
@@ -213,10 +238,15 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> CommandResult {
         if let Some(why) = cluster.unreadable_in(&folder) {
             write_stderr(&format!("warning: {why}"));
         } else if folder != Path::new("") && folder != Path::new(".") {
-            write_stderr(&format!("note: save the script in {}, from where it reads its files", folder.display()));
+            write_stderr(&format!(
+                "note: save the script in {}, because its paths are relative to that folder",
+                folder.display()
+            ));
         }
         if !args.cluster.charts.is_empty() {
-            write_stderr("warning: the script takes the values of its cluster from [[charts]] in wavetank.toml");
+            write_stderr(
+                "warning: the script reads Helm values from [[charts]] in wavetank.toml, not from these options",
+            );
         }
         let is_in_project = UserFiles::real().project_root(&folder).is_some();
         if !is_in_project && cluster.policy != Policy::default() {
@@ -302,7 +332,10 @@ fn ask(args: &WhatIfArgs, cluster: &Cluster, asked: &Asked, before: Option<&str>
 fn exit_code(args: &WhatIfArgs, verdicts: &Verdicts, assumptions: &Assumptions) -> u8 {
     let is_uncovered = verdicts.coverage.fails_gate();
     if is_uncovered && (args.fail_on.is_some() || args.strict.strict) {
-        write_stderr("note: what is not judged fails the gate, unless wavetank.toml accepts the finding `not-judged`");
+        write_stderr(
+            "note: the command fails because some objects are not judged; to allow that, accept the \
+             finding `not-judged` in wavetank.toml",
+        );
     }
 
     // An autoscaler without its workload was not tried as its author meant it.
@@ -322,7 +355,7 @@ fn print_cost(cost: Option<((f64, f64), Vec<&str>)>, has_prices: bool) {
                 if unknown.is_empty() { unknown } else { format!(", without the nodes of the types {unknown}") };
             print(&format!("\nCost per hour: {before:.2} before, {after:.2} after{without}.\n"));
         }
-        None if has_prices => write_stderr("warning: no node has an instance type with a price"),
+        None if has_prices => write_stderr("warning: no node has an instance type that --price names"),
         None => {}
     }
 }

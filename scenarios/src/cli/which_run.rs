@@ -2,16 +2,20 @@
 
 use std::path::{Path, PathBuf};
 
+use artifacts::TRACE;
 use artifacts::stored::{Stored, out, runs};
 use clap::Args;
+use diagnostics::Hint;
+use simulation::hints::closest;
 
 use super::error::CommandError;
+use super::mix_ups::{error_for_run, hints_for_manifests};
 use super::write_stderr;
 
 /// The run of a command that reads one.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub(super) struct WhichRun {
-    /// The run: its folder, or its name in out/ [default: the latest in out/]
+    /// The run to read: its folder, or its name in out/ [default: the latest run in out/]
     #[arg(long, value_name = "RUN")]
     run: Option<PathBuf>,
 }
@@ -20,7 +24,7 @@ impl WhichRun {
     /// Opens the run. `older` is the run in the command's older spelling.
     pub(super) fn open(&self, older: Option<&Path>) -> Result<Stored, CommandError> {
         if let Some(named) = self.run.as_deref().or(older) {
-            return Ok(Stored::find(Some(named))?);
+            return open_named(named, hints_for_manifests);
         }
         let runs = runs();
         if let [_, .., latest] = runs.as_slice() {
@@ -30,4 +34,20 @@ impl WhichRun {
         }
         Ok(Stored::find(runs.last().map(PathBuf::as_path))?)
     }
+}
+
+/// Opens a run by its folder or its name. `for_manifests` says what to type if the path has manifests instead.
+pub(super) fn open_named(named: &Path, for_manifests: impl FnOnce(&Path) -> Vec<Hint>) -> Result<Stored, CommandError> {
+    Stored::find(Some(named)).map_err(|reason| {
+        let runs = runs();
+        let names = Vec::from_iter(runs.iter().filter_map(|run| run.file_name()?.to_str()));
+        let typed = named.to_string_lossy();
+        if names.contains(&&*typed) || named.join(TRACE).exists() {
+            return reason.into();
+        }
+
+        let meant = closest(&typed, names.iter().copied()).or(names.last().copied()).filter(|_| !named.exists());
+        let hint = meant.map(|name| Hint::new(format!("did you mean the run {name}?")));
+        error_for_run(named, for_manifests(named)).unwrap_or_else(|| CommandError::from(reason).with_hints(hint))
+    })
 }

@@ -1,57 +1,73 @@
 //! `wavetank why KIND/NAME [STATE]`: when and why an object reached a state, from the trace of a run.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use artifacts::stored::Stored;
 use artifacts::writer;
 use clap::{Args, ValueEnum};
+use diagnostics::Hint;
 use figures::chart_request::Source;
-use wavetank_reports::story::{self, Log, Question, Story};
+use wavetank_reports::story::{self, Log, Question, State, Story};
 
 use super::error::{CommandError, CommandResult};
+use super::explain::{ExplainArgs, explain};
+use super::figure::{is_bitmap, is_picture};
 use super::object;
+use super::shell_words::word;
 use super::which_run::WhichRun;
-use super::{FINE, print};
+use super::{FINE, print, write_stderr};
 
-/// Show when and why an object reached a state
+/// The arguments of `wavetank why`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Follows the causes in the trace of a run backwards, from the state to the command or fault that caused it. The column SHARE is \
-each step's share of the total time. Without STATE, the latest state is explained; for a Deployment, StatefulSet or \
-DaemonSet, the latest rollout of all its pods.
+wavetank reads the trace that `wavetank run` wrote, and follows the causes backwards from the state to the command or \
+fault that started them. The column SHARE shows each step's share of the total time. Without STATE, wavetank explains \
+the object's latest state. For a Deployment, StatefulSet or DaemonSet, that is the latest rollout of all its pods.
+
+With --scheduling, wavetank shows a scheduling attempt of a pod instead: what moved the pod into the active queue, \
+which filters rejected which nodes and why, the scores of the remaining nodes, and which pods were preempted. In a \
+cluster of more than 100 nodes, the report names the 20 best nodes and 20 nodes for each reason, and counts the rest.
 
 Examples:
-  wavetank why pod/web-0 Ready
-  wavetank why deployment/web --run my-lab
+  wavetank why pod/web-0 Ready              what happened until the pod was ready?
+  wavetank why pod/web-0 --scheduling       why is the pod on its node, or why is it pending?
+  wavetank why deployment/web --run my-lab  what happened in the latest rollout?
   wavetank why pod/web-0 Deleted --as mermaid -o web-0.mmd
   wavetank why node/worker-2 Unknown --as waterfall -o node.png
+  wavetank why pod/web-0 --scheduling --attempt 1 -o scores.svg -o scores.png
 
 States:
-  pods      Created, Scheduled, Running, Ready, NotReady, Failing, Succeeded, Failed,
-            Terminating, Deleted
-  nodes     Created, Ready, NotReady, Unknown, Cordoned, Uncordoned, Deleted
-  workloads Created, Changed, RolledOut, Deleted
-  others    Created, Changed, Deleted")]
+  pods       Created, Scheduled, Running, Ready, NotReady, Failing, Succeeded, Failed,
+             Terminating, Deleted
+  nodes      Created, Ready, NotReady, Unknown, Cordoned, Uncordoned, Deleted
+  workloads  Created, Changed, RolledOut, Deleted
+  others     Created, Changed, Deleted")]
 pub(super) struct WhyArgs {
-    /// The object: pod/web-0, deployment/web, node/worker-1; with its namespace, shop:deployment/web
+    /// The object, such as pod/web-0, deployment/web or node/worker-1. With a namespace: shop:deployment/web
     #[arg(value_name = "KIND/NAME")]
     object: String,
-    /// The state [default: the latest]
+    /// The state to explain, such as Ready or Deleted [default: the object's latest state]
     #[arg(value_name = "STATE")]
     state: Option<String>,
     /// Namespace of the object; needed only if several namespaces have an object of that name
     #[arg(long, short, value_name = "NAME")]
     namespace: Option<String>,
-    /// Which occurrence of the state to explain, counted from 1 [default: the last]
+    /// Show why the scheduler put the pod on its node, or why the pod cannot be scheduled
+    #[arg(long, conflicts_with_all = OF_STATES)]
+    scheduling: bool,
+    /// Show this scheduling attempt, counted from 1; implies --scheduling [default: the last attempt]
+    #[arg(long, value_name = "N", conflicts_with_all = OF_STATES)]
+    attempt: Option<u32>,
+    /// If the object reached the state several times, which time to explain, counted from 1 [default: the last]
     #[arg(long, value_name = "N")]
     nth: Option<usize>,
     /// Show every record of the trace instead of a summary
     #[arg(long)]
     all: bool,
-    /// What to print
+    /// Format of the answer
     #[arg(long = "as", value_enum, value_name = "FORMAT", default_value = "text")]
     format: Shape,
-    /// Print the steps as JSON
+    /// Print the answer as JSON
     #[arg(long, conflicts_with = "format")]
     json: bool,
     #[command(flatten)]
@@ -59,10 +75,11 @@ pub(super) struct WhyArgs {
     /// Older spelling of --run
     #[arg(long = "out", value_name = "RUN", hide = true, conflicts_with = "run")]
     older_run: Option<PathBuf>,
-    /// Write to this file instead of the terminal; names that end in .svg or .png get the waterfall
+    /// Write the answer to this file; a .svg or .png file gets a waterfall chart. With --scheduling, draw a heatmap of
+    /// the nodes into this .svg or .png file; -o may then be repeated
     #[arg(long = "output", short = 'o', value_name = "FILE")]
-    file: Option<PathBuf>,
-    /// Use dark colours for the waterfall
+    files: Vec<PathBuf>,
+    /// Use dark colours for the waterfall chart or the heatmap
     #[arg(long)]
     dark: bool,
 }
@@ -73,13 +90,15 @@ enum Shape {
     Text,
     /// A sequence diagram for Mermaid
     Mermaid,
-    /// A picture with a bar for each step, as SVG or PNG
+    /// A chart with a bar for each step, as SVG or PNG
     Waterfall,
     /// Older spelling of --json
     #[value(hide = true)]
     Json,
 }
 
+/// The arguments that have no meaning with `--scheduling`.
+const OF_STATES: [&str; 4] = ["state", "nth", "all", "format"];
 /// Pixels of the PNG per unit of the SVG.
 const SCALE: f64 = 2.0;
 /// Width and font size of the waterfall, for a whole slide. [px]
@@ -87,8 +106,34 @@ const SLIDE: (u32, f64) = (1200, 18.0);
 
 /// Runs the command.
 pub(super) fn why(args: &WhyArgs) -> CommandResult {
+    if args.scheduling || args.attempt.is_some() {
+        return explain(&to_explain(args)?);
+    }
+    if args.files.len() > 1 {
+        return Err(CommandError::user("-o may be repeated only with --scheduling").with_hint("name one file"));
+    }
+
     print(&answer(args)?);
     Ok(FINE)
+}
+
+fn to_explain(args: &WhyArgs) -> Result<ExplainArgs, CommandError> {
+    if let Some(path) = args.files.iter().find(|path| !is_picture(path)) {
+        let message = format!("-o {}: with --scheduling, the name must end in .svg or .png", path.display());
+        return Err(CommandError::user(message).with_hint("to save the text, use `> FILE`"));
+    }
+    Ok(ExplainArgs {
+        pod: args.object.clone(),
+        namespace: args.namespace.clone(),
+        attempt: args.attempt,
+        run: args.run.clone(),
+        older_run: args.older_run.clone(),
+        output: args.files.clone(),
+        svg: None,
+        png: None,
+        dark: args.dark,
+        json: args.json,
+    })
 }
 
 fn answer(args: &WhyArgs) -> Result<String, CommandError> {
@@ -102,10 +147,22 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
         nth: args.nth,
         all: args.all,
     };
-    let story = Story::of(&log, &question)?;
+
+    // The steps of a pending pod end with its creation, and `Pending` is not among the states.
+    let asks_for_pending = args.state.as_deref().is_some_and(|state| state.eq_ignore_ascii_case("pending"));
+    let story = Story::of(&log, &question).map_err(|reason| {
+        let hint = Hint::new(format!("`wavetank why {} --scheduling` shows why a pod is pending", word(&args.object)));
+        CommandError::from(reason).with_hints(asks_for_pending.then_some(hint))
+    })?;
+    if args.state.is_none() && story.object.starts_with("Pod ") && story.state == State::Created.as_str() {
+        write_stderr("note: the pod has no node; add --scheduling to see why");
+    }
+
     let bytes = shaped(&story, &run, args)?;
-    match &args.file {
-        None => String::from_utf8(bytes).map_err(|_| CommandError::user("a bitmap needs a file: give one with -o")),
+    match args.files.first() {
+        None => {
+            String::from_utf8(bytes).map_err(|_| CommandError::user("a PNG cannot be printed; name a file with -o"))
+        }
         Some(path) => {
             writer::write(path, bytes)?;
             match (args.json, is_picture(path)) {
@@ -126,7 +183,7 @@ pub(super) fn log_of(run: &Stored) -> Result<Log<'_>, CommandError> {
 
 fn shaped(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, CommandError> {
     let shape = match args.format {
-        Shape::Text if args.file.as_deref().is_some_and(is_picture) => Shape::Waterfall,
+        Shape::Text if args.files.iter().any(|path| is_picture(path)) => Shape::Waterfall,
         Shape::Text if args.json => Shape::Json,
         shape => shape,
     };
@@ -142,7 +199,7 @@ fn waterfall(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, Com
     let theme = artifacts::charts::theme(run.folder(), &[])?;
     let theme = if args.dark { theme.darkened() } else { theme };
     let theme = theme.with_width(SLIDE.0).with_font_size(SLIDE.1).with_smallest(SLIDE.1);
-    let drawn = if args.file.as_deref().is_some_and(is_bitmap) {
+    let drawn = if args.files.iter().any(|path| is_bitmap(path)) {
         story::png(story, &theme, SCALE)
     } else {
         story::svg(story, &theme).map(String::into_bytes)
@@ -154,22 +211,10 @@ fn json(story: &Story) -> Result<String, CommandError> {
     Ok(serde_json::to_string_pretty(story)? + "\n")
 }
 
-fn ends_with(path: &Path, wanted: &str) -> bool {
-    path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case(wanted))
-}
-
-/// Whether a file with this name is an SVG or a PNG.
-pub(super) fn is_picture(path: &Path) -> bool {
-    is_bitmap(path) || ends_with(path, "svg")
-}
-
-/// Whether a picture with this name is a PNG.
-pub(super) fn is_bitmap(path: &Path) -> bool {
-    ends_with(path, "png")
-}
-
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use script::{Options, Script, Unwatched};
     use wavetank_engine::trace::packed::Wanted;
 
@@ -195,7 +240,7 @@ mod tests {
         for object in log.names() {
             let ask = |state| Story::of(log, &Question { object: &object, state, ..Question::default() });
             stories.extend(ask(None));
-            stories.extend(story::State::ALL.into_iter().filter_map(|state| ask(Some(state.as_str())).ok()));
+            stories.extend(State::ALL.into_iter().filter_map(|state| ask(Some(state.as_str())).ok()));
         }
         stories
     }

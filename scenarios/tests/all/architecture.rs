@@ -175,7 +175,7 @@ fn frames_of_an_earlier_story_are_named_and_kept() {
     folder
         .run("chart --kind architecture --frames -o s.svg")
         .ends(0)
-        .prints_error("s-001.svg and 1 more are no frames");
+        .prints_error("s-001.svg and 1 more are not frames");
     assert_eq!(folder.read("s-77.svg"), "earlier");
 }
 

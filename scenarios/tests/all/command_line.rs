@@ -9,8 +9,8 @@ use crate::folder::{Folder, LAB};
 #[test]
 fn help_names_every_command_and_the_exit_codes() {
     let folder = Folder::new("help");
-    let help = folder.run("--help").ends(0);
-    let commands = "run explain explore why diff export book compare new test swarm reference completions manual";
+    let help = folder.run("help --all").ends(0);
+    let commands = "run explore why diff export book sweep new test swarm reference completions manual";
     for command in commands.split(' ') {
         assert!(help.stdout.lines().any(|line| line.trim_start().starts_with(&format!("{command} "))), "{command}");
         folder.run(&format!("{command} --help")).ends(0).says(&format!("Usage: wavetank {command}"));
@@ -464,7 +464,7 @@ fn test_replaces_snapshots_of_the_first_version_and_no_other_files() {
     let old = "[  0.000s] $ kubectl create namespace shop\r\n[  0.080s] namespace/shop created\r\n";
     folder.write("a.transcript.txt", old);
     folder.write("a.trace", "execve(\"/bin/ls\") = 0\n");
-    folder.run("test .").ends(0).says("1 snapshot has an older form; --update rewrites it in the new one");
+    folder.run("test .").ends(0).says("1 snapshot has an older format; --update rewrites it in the current format");
     folder.write("a.transcript.txt", &old.replace("created", "exists"));
     folder.run("test .").ends(1).says("`kubectl create namespace shop` printed something else");
     folder.run("test . --update").ends(0);
@@ -572,7 +572,7 @@ fn explore_says_what_it_cannot_explore() {
     folder.write("page.md", "```sh\nkubectl get pods\n```\n");
     folder.write("calm.rhai", "cluster(#{ nodes: 1 });");
     folder.run("explore lab.rhai --runs 4").ends(0).says("4 attempts: every expectation held");
-    folder.run("explore page.md").ends(2).prints_error("cannot explore the page page.md");
+    folder.run("explore page.md").ends(2).prints_error("cannot explore the lesson page.md");
     folder.run("explore calm.rhai").ends(2).prints_error("has no expectation that could break");
     folder.run("explore lab.rhai --set other=1").ends(2).prints_error("the script has no such setting");
     folder.run("explore lab.rhai --for 0s").ends(2).prints_error("write it like \"5m\"");

@@ -43,7 +43,7 @@ fn scripts_and_pages_are_no_manifests() {
             folder.run(format!("{command} {path}").trim()).ends(2).prints_error(&format!("`wavetank run {path}`"));
         }
     }
-    folder.run("check labs").ends(2).prints_error("labs has scripts or pages");
+    folder.run("check labs").ends(2).prints_error("labs has scripts or lessons");
     folder.run("get pods").ends(2).prints_error("`wavetank shell`");
 }
 

@@ -100,7 +100,7 @@ fn a_repeated_command_runs_once_and_keeps_its_place_in_the_report() {
     );
     folder.run("test lab.md").ends(0);
 
-    folder.run("run lab.md --format transcript -o report.json").says("1 of 1 of the page ran");
+    folder.run("run lab.md --format transcript -o report.json").says("1 of 1 of the lesson ran");
     assert!(folder.read("report.json").contains("\"repeats\": 2,\n    \"line\": 5"));
 }
 

@@ -47,7 +47,7 @@ fn the_reference_in_the_documents_is_current() {
 #[test]
 fn only_the_present_spellings_are_shown() {
     let folder = Folder::new("shown");
-    let help = folder.run("--help").ends(0).says("\nCheck a cluster:\n  check ").says("\nOther:\n  bench ");
+    let help = folder.run("help --all").ends(0).says("\nCheck a cluster:\n  check ").says("\nOther:\n  bench ");
     for heading in ["Run and test", "Publish", "Understand a run", "Run many variations"] {
         assert!(help.stdout.contains(&format!("\n{heading}:\n")), "{heading}");
     }
@@ -56,6 +56,16 @@ fn only_the_present_spellings_are_shown() {
     folder.run("ctl crsh node/worker-1").ends(2).prints_error("did you mean `crash`?");
     for (command, older) in [("explain --help", "--svg"), ("completions bash", "--svg"), ("manual", "\\-\\-svg")] {
         assert!(!folder.run(command).ends(0).stdout.contains(older), "{command}");
+    }
+    for (command, older) in [
+        ("help --all", "\n  NAME "),
+        ("completions bash", "wavetank,NAME)"),
+        ("manual", "\\fBNAME"),
+        ("reference commands", "### NAME"),
+    ] {
+        let text = folder.run(command).ends(0).stdout;
+        let has = |name| text.contains(&older.replace("NAME", name));
+        assert!(has("merge") && !has("explain") && !has("compare"), "{command}");
     }
     folder.run("completions bash").says("--wall-time").says("terminate");
     folder.run("manual").says("terminate");
@@ -71,6 +81,54 @@ fn a_run_is_named_alike_in_all_commands() {
     same_file(&folder, "svg", "chart --run lab --of shop:deploy/web -o", "chart lab --of deploy/web -n shop -o");
     folder.run("chart lab --run lab").ends(2).prints_error("cannot be used with");
     folder.run("why pod/one --run none").ends(2).prints_error("there is no folder none");
+}
+
+#[test]
+fn why_answers_what_explain_does() {
+    let folder = with_run("why-scheduling");
+    same(&folder, "why shop:pod/one --scheduling", "explain shop:pod/one");
+    same(&folder, "why one -n shop --attempt 1 --json --run lab", "explain one -n shop --attempt 1 --json --run lab");
+    same_file(&folder, "svg", "why shop:one --scheduling --dark -o more.png -o", "explain shop:one --dark -o");
+    assert!(folder.bytes("more.png").starts_with(b"\x89PNG"));
+
+    for (line, error) in [
+        ("--scheduling -o a.txt", "must end in .svg or .png"),
+        ("Ready --scheduling", "cannot be used with"),
+        ("--attempt 1 --as mermaid", "cannot be used with"),
+        ("-o a.svg -o b.svg", "only with --scheduling"),
+        ("Pending", "`wavetank why shop:pod/one --scheduling`"),
+    ] {
+        folder.run(&format!("why shop:pod/one {line}")).ends(2).prints_error(error);
+    }
+
+    folder
+        .write("full.rhai", r#"cluster(#{ nodes: 1 }); kubectl("cordon worker-1"); kubectl("run web --image=nginx");"#);
+    folder.run("run full.rhai --format trace").ends(0);
+    folder.run("why pod/web --run full").ends(0).prints_error("the pod has no node; add --scheduling");
+}
+
+#[test]
+fn sweep_does_what_compare_does() {
+    let folder = Folder::with_lab("sweep-compare");
+    let flags = "--vary replicas=1,2 --seeds 1..2 --profile production";
+    same(&folder, &format!("sweep lab.rhai --compare {flags}"), &format!("compare lab.rhai {flags}"));
+    same(&folder, "sweep lab.rhai --compare --set replicas=1,2 --json", "compare lab.rhai --vary replicas=1,2 --json");
+
+    folder.write("a.yaml", "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n");
+    folder.write("figure.toml", "title = \"Our title\"\n");
+    let flags = "--scheduler a.yaml --set replicas=3 --seed 2 --figure figure.toml --json --out";
+    same(&folder, &format!("sweep lab.rhai --compare {flags} new"), &format!("compare lab.rhai {flags} old"));
+    assert!(folder.read("new/runs.svg").contains("Our title"));
+
+    for (line, error) in [
+        ("--compare", "nothing to compare"),
+        ("--compare --vary replicas=1,2 --set other=1,2", "leave out --compare"),
+        ("--compare --vary replicas=1,2 --profile laptop,production", "leave out --compare"),
+        ("--compare --vary replicas=1,2 --shard 1/2", "cannot be used with"),
+        ("--figure figure.toml", "--compare"),
+    ] {
+        folder.run(&format!("sweep lab.rhai {line}")).ends(2).prints_error(error);
+    }
 }
 
 #[test]

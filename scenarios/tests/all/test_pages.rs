@@ -75,7 +75,7 @@ fn what_update_writes_below_a_block_passes() {
     let commands = "kubectl create deployment web --image=nginx:1.27\nkubectl rollout history deployment/web\n\
         kubectl get deployment web -o jsonpath={.kind}\nkubectl get pod a\nkubectl rollout status deployment/web\n";
     folder.write("lab.md", &format!("```sh\n{commands}```\n"));
-    folder.run("test lab.md").ends(1).says("which the page does not say");
+    folder.run("test lab.md").ends(1).says("which the lesson does not expect");
 
     folder.run("run lab.md --update --format transcript").ends(0);
     folder.run("test lab.md").ends(0);
@@ -86,12 +86,12 @@ fn what_update_writes_below_a_block_passes() {
 
     let error = "Error from server (NotFound): pods \"a\" not found";
     folder.write("lab.md", &updated.replace(error, "..."));
-    folder.run("test lab.md").ends(1).says("which the page does not say");
+    folder.run("test lab.md").ends(1).says("which the lesson does not expect");
 }
 
 #[test]
 fn a_page_without_outputs_passes_with_a_warning() {
     let folder = Folder::outside_of_repositories();
     folder.write("lab.md", "```sh\nkubectl get nodes\n```\n");
-    folder.run("test lab.md").ends(0).prints_error("no output was compared. The page lacks outputs");
+    folder.run("test lab.md").ends(0).prints_error("no output was compared. The lesson does not show outputs");
 }

@@ -201,7 +201,7 @@ fn seeds_tell_flaky_from_stable_and_from_broken() {
 
     let tested = folder.run("test a.rhai --seeds 1..8 --set wait=2.4s --json").ends(1);
     let tested = tested.prints_error("flaky: fails with").prints_error("1 failed, 1 of them flaky");
-    let (_, command) = tested.stderr.lines().find_map(|line| line.split_once("follows: wavetank ")).unwrap();
+    let (_, command) = tested.stderr.lines().find_map(|line| line.split_once("below: wavetank ")).unwrap();
     folder.run(command).ends(1).says("✗ it is ready");
 
     let passed = &tested.json()["results"][0]["seeds"]["passed"][0];

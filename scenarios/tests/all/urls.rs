@@ -121,7 +121,7 @@ fn a_download_that_fails_leaves_no_file_and_stops_no_other() {
         ("a.yaml?v=2", "the same file"),
         ("circle", "too many redirects"),
         ("away", "localhost is not a public host"),
-        ("../../lab.md", "can be a file in _urls"),
+        ("../../lab.md", "can be saved in _urls"),
     ] {
         let folder = server.lesson(&format!("kubectl apply -f URL/{path} -f URL/a.yaml"));
         urls(&folder, FETCH).ends(2).says(reason);

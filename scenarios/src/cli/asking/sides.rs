@@ -13,6 +13,7 @@ use what_if::cluster::Cluster;
 use super::{ClusterOptions, Meter, Origin, check_standard_input};
 use crate::cli::error::CommandError;
 use crate::cli::mix_ups;
+use crate::cli::shell_words::path_word;
 
 /// Number of characters by which a commit is shown.
 const SHORT_COMMIT: usize = 7;
@@ -71,8 +72,12 @@ impl ClusterOptions {
         mix_ups::expect_manifests(named.change)?;
         let paths = [named.paths, named.cluster].concat();
         let has_commands = !named.commands.lines.is_empty();
-        let origin =
-            if has_commands && paths.is_empty() { self.origin_in(Path::new("."), &[]) } else { self.origin(&paths) }?;
+        // As with kubectl, the manifests may have been named with `-f`.
+        let example = format!("check {}", named.change.first().map_or("deploy/".to_owned(), |path| path_word(path)));
+        let origin = match has_commands && paths.is_empty() {
+            true => self.origin_in(Path::new("."), &[])?,
+            false => self.origin(&paths, &example)?,
+        };
         let options = self.charts.options(&[&origin.paths, named.change, named.deleted].concat(), named.namespace)?;
 
         let alone = |(name, cluster)| Environment { name, cluster: Arc::new(cluster), before: None, after: None };
@@ -104,7 +109,10 @@ impl ClusterOptions {
         let mut manifests = [&manifests, named.change].concat();
         let has_commands = !named.commands.lines.is_empty();
         if let Some(path) = manifests.iter().find(|path| has_commands && *path != Path::new(".")) {
-            let why = format!("{} is no saved cluster, and the manifests come from --render", path.display());
+            let why = format!(
+                "{} is not a saved cluster, and with --render the manifests come from its command",
+                path.display()
+            );
             return Err(CommandError::user(why).with_hint("name the path in the command of --render instead"));
         }
 
@@ -176,9 +184,9 @@ fn revision(files: &UserFiles, named: &Named<'_>, manifests: &Path) -> Result<Op
     }
     match Revision::open(&nearest_folder(files, manifests), &name.to_string_lossy()) {
         Err(_) if files.has(name) => Ok(None),
-        Ok(_) if is_standard_input(manifests) => {
-            Err(CommandError::user("git has no earlier version of standard input; name files"))
-        }
+        Ok(_) if is_standard_input(manifests) => Err(CommandError::user(
+            "--base cannot be a git revision if the manifests come from standard input; name files",
+        )),
         opened => Ok(Some(opened?)),
     }
 }

@@ -6,7 +6,9 @@ use diagnostics::Diagnostic;
 use explore::PrepareError;
 use panics::Crash;
 use script::console::OpenError;
-use what_if::error::AnswerError;
+use simulation::hints::did_you_mean;
+use what_if::error::{AnswerError, QuestionError};
+use what_if::question::VERBS;
 
 use super::{CommandError, ErrorKind};
 
@@ -53,7 +55,6 @@ from_message![
     serde_json::Error,
     std::io::Error,
     wavetank_reports::ReportError,
-    what_if::error::QuestionError,
 ];
 
 impl From<Diagnostic> for CommandError {
@@ -77,6 +78,19 @@ impl From<WriteError> for CommandError {
 impl From<AnswerError> for CommandError {
     fn from(error: AnswerError) -> Self {
         CommandError::new(ErrorKind::crash_if(error.is_crash()), error.diagnostic())
+    }
+}
+
+impl From<QuestionError> for CommandError {
+    fn from(error: QuestionError) -> Self {
+        if let QuestionError::Unknown { text, examples } = &error
+            && let Some(verb) = text.split(' ').next().filter(|verb| !VERBS.contains(verb))
+            && let Some(hint) = did_you_mean(verb, VERBS)
+        {
+            let error = CommandError::user(format!("`{text}` is not a valid question")).with_hint(hint);
+            return error.with_hint(format!("write one of these:\n{examples}"));
+        }
+        CommandError::user(error)
     }
 }
 

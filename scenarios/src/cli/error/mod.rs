@@ -1,7 +1,7 @@
 //! The one error of all commands, the one place that prints it, and its exit code.
 //!
 //! ```text
-//! return Err(CommandError::user("no page is named").with_hint("name a PATH"));
+//! return Err(CommandError::user("no lesson is named").with_hint("name a PATH"));
 //! ```
 //!
 //! `?` converts the errors of other packages; `conversions` lists them.

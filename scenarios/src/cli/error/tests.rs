@@ -102,7 +102,7 @@ fn manifests_in_the_place_of_a_script_get_the_commands_that_take_them() {
     std::fs::write(&path, "kind: Pod\n").unwrap();
 
     let error = mix_ups::read_script(&path).unwrap_err();
-    assert!(error.diagnostic.message.ends_with("not a script or a page"), "{error}");
+    assert!(error.diagnostic.message.ends_with("not a script or a lesson"), "{error}");
     let commands = Vec::from_iter(hints(&error).into_iter().filter_map(|hint| hint.split(' ').nth(1)));
     assert_eq!(commands, ["check", "import", "new"]);
 }

@@ -42,16 +42,16 @@ pub(super) struct FaultArgs {
     /// Try only this fault, such as "crash: create secrets/login #1" or "down: step 2"; may be repeated
     #[arg(long, value_name = "FAULT")]
     fault: Vec<ControllerFault>,
-    /// Do not compare an object or a field, such as 'configmaps/*/log' or status.attempts; may be repeated
+    /// Leave an object or a field out of the comparison, such as 'configmaps/*/log' or status.attempts; may be repeated
     #[arg(long, value_name = "PATTERN")]
     ignore: Vec<String>,
-    /// Silence after which the controller counts as finished with a step [default: 300ms]
+    /// How long the controller must be quiet before a step is treated as finished [default: 300ms]
     #[arg(long, value_name = "TIME", value_parser = time)]
     quiet_time: Option<Duration>,
-    /// Time that the controller gets to retry after a fault [default: 5s]
+    /// How long the controller may take to retry after a fault [default: 5s]
     #[arg(long, value_name = "TIME", value_parser = time)]
     retry_time: Option<Duration>,
-    /// Longest wait for the controller to become quiet [default: 30s]
+    /// Maximum time to wait for the controller to become quiet [default: 30s]
     #[arg(long, value_name = "TIME", value_parser = time)]
     settle_time: Option<Duration>,
 }

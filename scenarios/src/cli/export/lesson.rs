@@ -27,7 +27,7 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
         (Some(path), Some("md" | "pdf")) => path.to_owned(),
         (Some(path), _) => {
             return Err(CommandError::user(format!(
-                "{} ends with neither .md nor .pdf, and is no folder",
+                "{} ends with neither .md nor .pdf, and is not a folder",
                 path.display()
             )));
         }
@@ -82,7 +82,8 @@ fn pdf(deck: &Deck) -> Result<Vec<u8>, CommandError> {
     missing.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     if deck.own_charts().next().is_some() {
         write_stderr(
-            "note: the PDF has the chart of each section; those that the lesson draws itself are in the Markdown only",
+            "note: the PDF has the chart of each section; figures that the lesson draws itself are \
+             only in the Markdown",
         );
     }
     Ok(pdf)

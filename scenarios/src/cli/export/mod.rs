@@ -26,40 +26,40 @@ use super::error::{CommandError, CommandResult};
 use super::which_run::WhichRun;
 use super::{FINE, print, write_stderr};
 
-/// Write a run as slides, or in the format of another tool
+/// The arguments of `wavetank export`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  wavetank export lab.md --as slides     runs the page; then open out/lab/slides.pdf
-  wavetank export --as perfetto          then open the file in https://ui.perfetto.dev
+  wavetank export lesson.md --as slides  run the lesson, and write out/lesson/slides.pdf
+  wavetank export --as perfetto          export the latest run for https://ui.perfetto.dev
   wavetank export --run my-lab --as markdown -o docs/my-lab.md
   wavetank export --run my-lab --as asciinema && asciinema play out/my-lab/session.cast
   wavetank export --as audit -o - | jq -r .user.username | sort | uniq -c")]
 pub(super) struct ExportArgs {
     #[command(flatten)]
     run: WhichRun,
-    /// A page or script that is run first, into out/
+    /// A lesson or script to run first. Without this argument, wavetank exports a finished run
     // A finished run is taken too: that is the older spelling of --run.
     #[arg(value_name = "SCRIPT", conflicts_with = "run")]
     script: Option<PathBuf>,
-    /// The format
+    /// The format to write
     #[arg(long = "as", value_enum, value_name = "FORMAT")]
     format: Format,
-    /// The file to write, or - for the terminal [default: a file in the folder of the run]
+    /// The file to write, or - for standard output [default: a file in the folder of the run]
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     file: Option<PathBuf>,
-    /// For slides: TrueType or OpenType font for characters that the built-in fonts lack; may be repeated
+    /// For slides: TrueType or OpenType font for characters that are not in the built-in font; may be repeated
     #[arg(long, value_name = "FILE")]
     font: Vec<PathBuf>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Format {
-    /// For each section its commands, output and chart, as Marp Markdown and PDF: slides.md, slides.pdf
+    /// Slides with the commands, output and chart of each section, as Marp Markdown and PDF: slides.md, slides.pdf
     Slides,
-    /// A page with the commands, their output and the charts, for mdBook, Jekyll and others: NAME.md
+    /// A Markdown file with the commands, their output and the charts, for mdBook, Jekyll and others: NAME.md
     Markdown,
-    /// A terminal recording with the virtual times: session.cast
+    /// A terminal session that asciinema plays back with the virtual times: session.cast
     Asciinema,
     /// The API server's audit log, an audit.k8s.io/v1 Event per line: audit.log
     Audit,

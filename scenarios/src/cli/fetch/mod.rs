@@ -36,27 +36,28 @@ use super::{ERROR, FINE, print, urls};
 const MAX_DOWNLOADS: usize = 1_000;
 
 const HELP: &str = "\
-No other command downloads anything for your manifests. This one finds the charts, chart dependencies, remote bases and \
-other repositories that they name, and gets them with your helm and git. They go to the folder .wavetank at the root of \
-the repository, with their checksums. Keep that folder in the cache of your CI: what is there is not downloaded again.
+This is the only command that downloads anything for your manifests. It finds the Helm charts, chart dependencies, \
+remote bases and other repositories that the manifests refer to, and downloads them with your helm and git. The \
+downloads and their checksums go to the folder .wavetank at the root of the repository. Keep that folder in your CI's \
+cache, because wavetank does not download again what is already there.
 
-For a Markdown page or a script, it does what `wavetank urls --fetch` does.
+For a lesson or a script, this command does the same as `wavetank urls --fetch`.
 
 Examples:
-  wavetank fetch                                 for all manifests below this folder
-  wavetank fetch --base origin/main              also for their earlier version, as `check --base` needs it
-  wavetank fetch --allow-host charts.corp.lan    with a chart repository in your own network";
+  wavetank fetch                               download for all manifests below this folder
+  wavetank fetch --base origin/main            also for the older revision, for `check --base`
+  wavetank fetch --allow-host charts.corp.lan  allow a chart repository in your own network";
 
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(super) struct FetchArgs {
-    /// Manifests, kustomizations, charts, or folders with them
+    /// Manifests, kustomizations, Helm charts, or folders that contain them
     #[arg(value_name = "PATH", default_value = ".")]
     paths: Vec<PathBuf>,
-    /// Also download what the manifests name at this git revision, or in this folder
+    /// Also download what the manifests refer to at this git revision, or in this folder
     #[arg(long, value_name = "REV|PATH")]
     base: Option<PathBuf>,
-    /// Download everything again, and accept new content, as of a branch or a range of versions
+    /// Download everything again and accept changed content, for example of a branch or a version range
     #[arg(long)]
     update: bool,
     #[command(flatten)]
@@ -103,7 +104,8 @@ pub(super) fn fetch(args: &FetchArgs) -> CommandResult {
 fn fetch_for_manifests(args: &FetchArgs, paths: &[PathBuf]) -> CommandResult {
     let files = UserFiles::real();
     if let Some(path) = paths.iter().find(|path| !files.has(path) && args.base.is_none()) {
-        return Err(CommandError::user(format!("{}: no such file or directory", path.display())));
+        let message = format!("{}: no such file or directory", path.display());
+        return Err(CommandError::user(message).with_hints(super::mix_ups::hint_for_missing(path)));
     }
     args.allowed.apply()?;
     // What a chart or a kustomization prints may name further charts.

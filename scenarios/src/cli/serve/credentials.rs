@@ -77,7 +77,7 @@ impl CredentialFile {
         artifacts::writer::check(path)?;
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         if File::open(&path).is_ok_and(|old| matches!(old.try_lock(), Err(TryLockError::WouldBlock))) {
-            let help = "end it, or choose another file with --kubeconfig";
+            let help = "stop that cluster, or choose another file with --kubeconfig";
             return Err(CommandError::user(format!("{} belongs to a cluster that is running: {help}", path.display())));
         }
         if path.exists() && !artifacts::files::read(&path).is_ok_and(|old| old.starts_with(MARK)) {

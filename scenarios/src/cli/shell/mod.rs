@@ -20,31 +20,32 @@ use super::run::CommonArgs;
 use super::terminal::coloured;
 use super::{FINE, print, signals};
 
-/// Type commands into a simulated cluster, or do the exercises of a page
+/// The arguments of `wavetank shell`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The terminal is a bash with kubectl, etcdctl and ssh. `help` lists its further commands: pause, jump, why, faults, undo, \
-save, and check and hint for exercises. Piped lines are typed as those of a page, without a clock.
+The terminal is a simulated bash with kubectl, etcdctl and ssh. Type `help` there to list wavetank's own commands, \
+such as pause, jump, why, faults, undo and save, and check and hint for exercises. If you pipe commands into \
+`wavetank shell`, they run as in a lesson, and virtual time does not follow the real clock.
 
 Examples:
-  wavetank shell                                    a cluster like kind's
-  wavetank shell my-lab.rhai                        the cluster as the script leaves it
-  wavetank shell lab.md --step                      `next` runs the page block by block
+  wavetank shell                   start with a new cluster, like one that kind creates
+  wavetank shell my-lab.rhai       run the script, then continue on its cluster
+  wavetank shell lesson.md --step  run the lesson block by block, by typing `next`
   wavetank new ex --template exercises/five-faults.md && wavetank shell ex.md --student kim")]
 pub(super) struct ShellArgs {
-    /// A page or script that runs first: to its end, or to its first exercise
+    /// A lesson or script to run first. It runs to its end, or to its first exercise
     #[arg(value_name = "SCRIPT")]
     script: Option<PathBuf>,
-    /// Begin this exercise of the page, counted from 1
+    /// Start at this exercise of the lesson, counted from 1
     #[arg(long, value_name = "N", requires = "script", group = "start")]
     exercise: Option<usize>,
-    /// Begin at the top of the page
+    /// Start at the top of the lesson; typing `next` runs its next block
     #[arg(long, requires = "script", group = "start")]
     step: bool,
-    /// First replay the session in a link from a `book --live` site
+    /// First replay the session that is stored in this link, from a site built with `book --live`
     #[arg(long, value_name = "LINK", group = "start", conflicts_with_all = ["seed", "student"])]
     replay: Option<String>,
-    /// Derive the seed from a name, so that each student gets different object names and faults
+    /// Derive the seed from a student's name, so that each student gets different object names and faults
     #[arg(long, value_name = "NAME", conflicts_with = "seed")]
     student: Option<String>,
     #[command(flatten)]

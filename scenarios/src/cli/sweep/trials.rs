@@ -15,7 +15,7 @@ use crate::cli::error::CommandError;
 
 /// Maximum number of configurations that are all tried. Of more, each value of each setting is.
 const MAX_CONFIGURATIONS: usize = 64;
-const HINT: &str = "keep them and choose another folder with --out, or delete them with --restart";
+const HINT: &str = "choose another folder with --out, or delete the old results with --restart";
 
 /// Adds the files of the sweep's configurations to the inputs of the command. The submission itself tries the first of
 /// the `open` runs.

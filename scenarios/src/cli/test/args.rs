@@ -14,44 +14,46 @@ use crate::cli::run::CommonArgs;
 use crate::cli::shell_words::{path_word, word};
 use crate::cli::{asking, assignment, threads};
 
-/// Compare scripts with their snapshots, and Markdown pages with the outputs they show
+/// The arguments of `wavetank test`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The snapshot of NAME.rhai is NAME.snapshot in the same folder. It holds the commands with their outputs, and what happened to \
-workloads and requests, without times and generated names. Snapshots of older versions are read as well; --update replaces them. \
-Folders named `lib` contain modules and are skipped. The run of a failed test is written to out/NAME-test, for `why` and `chart`.
+A script is compared with its snapshot. The snapshot of NAME.rhai is NAME.snapshot in the same folder. It contains \
+the commands with their outputs, and what happened to workloads and requests, without times and generated names. \
+wavetank also reads snapshots of older versions, and --update rewrites them in the current format. Folders named \
+`lib` contain modules and are skipped.
 
-A Markdown page is compared with itself: what it shows below a command has to be what the run prints, apart from generated names, \
-ages and addresses. Lines `...` stand for any lines. --update writes the outputs into the page. In folders, pages with a comment \
-`<!-- wavetank: … -->` are tested.
+A lesson needs no snapshot. The output that it shows below a command must match what the command prints, apart from \
+generated names, ages and addresses. A line `...` matches any number of lines. In a folder, a Markdown file is tested \
+if it has a comment `<!-- wavetank: … -->`, or if wavetank.toml lists it in `chapters`.
 
-The table [test] of wavetank.toml can set paths, timeout, seeds and strict.
+The run of a failed test is written to out/NAME-test, where `wavetank why` and `wavetank chart` can read it. The \
+table [test] in wavetank.toml can set paths, timeout, seeds and strict.
 
 Examples:
-  wavetank test scripts/                     every script below the folder
-  wavetank test scripts/ --update            write new snapshots; review them as a diff
-  wavetank test scripts/ --review            accept or reject each changed snapshot
-  wavetank test scripts/ --filter drain      only the tests with `drain` in their path
-  wavetank test scripts/ --seeds 1..20       which tests are flaky?
-  wavetank test lab.md                       the outputs that a page shows
-  wavetank test scripts/ --report junit -o report.xml
-  wavetank test scripts/ --shard 2/4 --timeout 1m --report github
-  wavetank test scripts/ --shuffle-ties 1    the order of simultaneous events must not matter
+  wavetank test tests/                   test every script in the folder and its subfolders
+  wavetank test tests/ --update          write new snapshots, which you can review with git diff
+  wavetank test lesson.md                check the outputs that a lesson shows
+  wavetank test tests/ --review          accept or reject each changed snapshot
+  wavetank test tests/ --filter drain    run only the tests with `drain` in their path
+  wavetank test tests/ --seeds 1..20     find flaky tests
+  wavetank test tests/ --report junit -o report.xml
+  wavetank test tests/ --shard 2/4 --timeout 1m --report github
+  wavetank test tests/ --shuffle-ties 1  check that the order of simultaneous events is irrelevant
 
 Exit codes:
-  0  all scripts match their snapshots
+  0  all tests passed
   1  an expectation failed, a snapshot differs or is missing, or a snapshot has no script
   2  the command or a script has an error, a test timed out, or no test was selected
-  3  the simulator crashed in a script; the others are not affected
-  5  with --strict: a script relied on something that is not simulated")]
+  3  the simulator crashed in a test; the other tests are not affected
+  5  with --strict: a test relied on something that is not simulated")]
 pub(in crate::cli) struct TestArgs {
-    /// Scripts and Markdown pages, or folders with them [default: the paths of wavetank.toml]
+    /// Scripts and lessons, or folders that contain them [default: `paths` below [test] in wavetank.toml]
     #[arg(value_name = "DIR")]
     pub(super) paths: Vec<PathBuf>,
-    /// Write new snapshots, and outputs into pages, instead of comparing
+    /// Accept the current results: write new snapshots, and write the outputs into lessons
     #[arg(long, short)]
     pub(super) update: bool,
-    /// Ask whether to accept each new or changed snapshot; the answers are lines of standard input
+    /// Ask whether to accept each new or changed snapshot. The answers are read from standard input, one a line
     #[arg(long, conflicts_with = "update")]
     pub(super) review: bool,
     /// What to do with obsolete snapshots, whose script no longer exists
@@ -69,16 +71,16 @@ pub(in crate::cli) struct TestArgs {
     /// Number of tests to run in parallel [default: number of cores]
     #[arg(long, short, value_name = "N", value_parser = threads::jobs)]
     pub(super) jobs: Option<usize>,
-    /// Maximum wall time of each test, such as 30s; 0 is no limit [default: no limit]
+    /// Time limit for each test in real time, such as 30s; 0 means no limit [default: no limit]
     #[arg(long, value_name = "TIME", value_parser = duration::parse)]
     pub(super) timeout: Option<Nanos>,
-    /// Find flaky tests by running each with these seeds: 1..20 or 1,3-5,7. A number alone is a count: 5 is 1..5
+    /// Find flaky tests by running each test with these seeds, such as 1..20 or 1,3-5,7; a single number N means 1..N
     #[arg(long, value_name = "SEEDS", value_parser = asking::seeds, conflicts_with_all = ["seed", "update", "review"])]
     pub(super) seeds: Option<SeedList>,
-    /// Value for a setting, which every script must have; may be repeated
+    /// Set a parameter that every tested script declares with `setting(…)`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
     set: Vec<(String, String)>,
-    /// Latency profile, instead of the scripts': laptop, production or slow-disk
+    /// Latency profile to use instead of each script's own: laptop, production or slow-disk
     #[arg(long, value_name = "NAME")]
     profile: Option<String>,
     /// Write a report for CI in this format; may be repeated
@@ -106,11 +108,11 @@ pub(super) enum ReportFormat {
 /// The names are those of cargo-insta.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Unreferenced {
-    /// Count each as a failed test
+    /// Count each obsolete snapshot as a failed test
     Reject,
     /// Print a warning
     Warn,
-    /// Remove them
+    /// Delete the obsolete snapshots
     Delete,
 }
 

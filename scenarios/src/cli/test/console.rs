@@ -55,8 +55,8 @@ impl Console {
         let count = |holds: fn(&Outcome) -> bool| outcomes.iter().filter(|outcome| holds(outcome)).count();
         let older = match count(|outcome| matches!(outcome.result, Ok(Verdict::PassedOld))) {
             0 => String::new(),
-            1 => "1 snapshot has an older form; --update rewrites it in the new one\n".to_owned(),
-            old => format!("{old} snapshots have an older form; --update rewrites them in the new one\n"),
+            1 => "1 snapshot has an older format; --update rewrites it in the current format\n".to_owned(),
+            old => format!("{old} snapshots have an older format; --update rewrites them in the current format\n"),
         };
 
         let failed = count(|outcome| outcome.result.is_err());

@@ -12,7 +12,7 @@ use super::super::book::course::project_of;
 use super::super::book::sources::chapters_in;
 use super::super::error::CommandError;
 use super::super::folder::entries;
-use super::super::mix_ups::hints_for_manifests;
+use super::super::mix_ups::{hint_for_missing, hints_for_manifests};
 use super::super::write_stderr;
 
 /// Files found below the paths.
@@ -52,18 +52,22 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, CommandError> {
             }
             false if path.is_file() => {
                 let message = format!(
-                    "{} is not a script or a page: the name must end in .rhai, .md, .mdx or .adoc",
+                    "{} is not a script or a lesson: the name must end in .rhai, .md, .mdx or .adoc",
                     path.display()
                 );
                 return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
             }
-            false => return Err(CommandError::user(format!("there is no file or folder {}", path.display()))),
+            false => {
+                let message = format!("there is no file or folder {}", path.display());
+                return Err(CommandError::user(message).with_hints(hint_for_missing(path)));
+            }
         }
     }
     if found.scripts.is_empty() && found.refused.is_empty() {
-        let hints = paths.iter().take(1).flat_map(|path| hints_for_manifests(path));
+        // The hint about snapshot tests comes first.
+        let hints = paths.iter().take(1).flat_map(|path| hints_for_manifests(path).into_iter().rev());
         let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
-        let message = format!("there is no script (*.rhai) or page for wavetank (*.md) in {}", paths.join(", "));
+        let message = format!("there is no script (*.rhai) or lesson for wavetank (*.md) in {}", paths.join(", "));
         return Err(CommandError::user(message).with_hints(hints));
     }
     Ok(found)

@@ -35,7 +35,10 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
     let (seed, mut trial) = worst?;
     if let Err(failure) = &mut trial.outcome.result {
         let verdict = verdict(&seeds);
-        failure.prepend(&format!("{verdict}\nto repeat what follows: {}\n", args.command_to_repeat(&test.path, seed)));
+        failure.prepend(&format!(
+            "{verdict}\nto repeat the failure below: {}\n",
+            args.command_to_repeat(&test.path, seed)
+        ));
         failure.summary = format!("{verdict}: {}", failure.summary);
     }
     // A new snapshot would only make the other seeds fail.

@@ -63,7 +63,7 @@ fn problems(run: &PageRun, number: usize, command: &Command, comparison: Option<
             let message = outcome.stderr.lines().map(str::trim).find(|line| !line.is_empty());
             if !message.is_some_and(|message| is_shown_below_block(run, number, message)) {
                 let why = message.unwrap_or("no message");
-                lines.push(format!("fails with exit code {code}, which the page does not say: {why}"));
+                lines.push(format!("fails with exit code {code}, which the lesson does not expect: {why}"));
                 lines.push("if it is meant to fail, write `<!-- wavetank: fails -->` above it".to_owned());
             }
         }

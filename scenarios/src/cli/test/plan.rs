@@ -129,7 +129,7 @@ impl Selection<'_> {
         let first = found.scripts.first().or(found.refused.first().map(|(path, _)| path));
         let example = with_slashes(first.expect("a search that finds nothing is an error"));
         CommandError::user("--filter matches no test")
-            .with_hint(format!("it is searched for in paths such as {example}"))
+            .with_hint(format!("the pattern is matched against paths such as {example}"))
     }
 }
 
@@ -143,8 +143,10 @@ fn paths(args: &TestArgs) -> Result<Vec<PathBuf>, CommandError> {
         paths = super::find::chapters(&project.course_folder().path.join("."))?;
     }
     if paths.is_empty() {
-        return Err(CommandError::user("no tests are named")
-            .with_hint("name scripts, pages or folders, or set `paths` in [test] of wavetank.toml"));
+        return Err(CommandError::user("no tests are named").with_hint(
+            "name scripts, lessons or folders, as in `wavetank test tests/`, \
+             or set `paths` below [test] in wavetank.toml",
+        ));
     }
     Ok(paths)
 }

@@ -130,7 +130,7 @@ fn how_to_accept(change: &Change) -> &'static str {
     match change {
         Change::Snapshot { .. } => "if the new result is right, keep it with --update\n",
         Change::Page(_) => {
-            "if the outputs are right, write them into the page with --update; `...` stands for lines left out\n"
+            "if the outputs are right, write them into the lesson with --update; a line `...` matches any lines\n"
         }
     }
 }

@@ -151,7 +151,7 @@ impl Check<'_> {
             let of_blocks = (has_printed && run.checks.passed == 0).then(|| "outputs; --update writes them".to_owned());
             if let Some(outputs) = inline_outputs(page_run).or(of_blocks) {
                 let path = self.test.path.display();
-                self.trial.warnings.push(format!("{path}: no output was compared. The page lacks {outputs}"));
+                self.trial.warnings.push(format!("{path}: no output was compared. The lesson does not show {outputs}"));
             }
         }
 

@@ -25,7 +25,7 @@ const MAX_REDIRECTS: u32 = 10;
 
 #[derive(Clone, Debug, Args)]
 pub(in crate::cli) struct DownloadOptions {
-    /// Download from this host although it is local or in a private network; may be repeated
+    /// Allow downloads from this host even though it is local or in a private network; may be repeated
     #[arg(long, value_name = "HOST")]
     pub allow_host: Vec<String>,
     /// Timeout for each download

@@ -27,21 +27,22 @@ use super::{ERROR, FAILED, FINE, print, print_json};
 const MAX_DOWNLOADS: usize = 1_000;
 
 const HELP: &str = "\
-A simulation never uses the network. If a lesson has `kubectl apply -f https://HOST/PATH` or `curl`, it reads the file \
-_urls/HOST/PATH instead. --fetch downloads these files, and writes their checksums to _urls/SHA256SUMS. Commit that folder.
+A simulation never uses the network. If a lesson runs `kubectl apply -f https://HOST/PATH` or `curl`, wavetank reads \
+the file _urls/HOST/PATH instead. --fetch downloads these files, and writes their checksums to _urls/SHA256SUMS. \
+Commit the folder _urls.
 
-URLs of files in your own git repository need no download. Nor do those of add-ons that wavetank simulates, such as \
+Two kinds of URL need no download: files in your own git repository, and add-ons that wavetank simulates, such as \
 metrics-server.
 
 Examples:
-  wavetank urls labs/            list the URLs; uses no network
-  wavetank urls labs/ --fetch    download those that are missing
-  wavetank urls --check          in CI: fail if one is missing or its file has changed";
+  wavetank urls labs/          list the URLs, without using the network
+  wavetank urls labs/ --fetch  download the URLs that are not saved yet
+  wavetank urls --check        in CI: fail if a URL is not saved, or its saved file has changed";
 
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub(super) struct UrlsArgs {
-    /// Lessons (Markdown pages), scripts, or folders with them
+    /// Lessons, scripts, or folders that contain them
     #[arg(value_name = "PATH", default_value = ".")]
     paths: Vec<PathBuf>,
     /// Download the missing URLs into `_urls`
@@ -53,7 +54,7 @@ pub(super) struct UrlsArgs {
     /// Exit with code 1 if a URL still needs to be downloaded
     #[arg(long)]
     check: bool,
-    /// List or download only this URL, even if it is that of a simulated add-on; may be repeated
+    /// List or download only this URL, even if it belongs to an add-on that wavetank simulates; may be repeated
     #[arg(long, value_name = "URL")]
     url: Vec<String>,
     #[command(flatten)]
@@ -77,7 +78,7 @@ pub(super) fn urls(args: &UrlsArgs) -> CommandResult {
     let wanted = states.iter().filter(|state| is_wanted(state)).count();
     if wanted > MAX_DOWNLOADS {
         return Err(CommandError::user(format!(
-            "{wanted} URLs are more than the limit of {MAX_DOWNLOADS}; name fewer pages"
+            "{wanted} URLs are more than the limit of {MAX_DOWNLOADS}; name fewer lessons"
         )));
     }
 

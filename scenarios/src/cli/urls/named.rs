@@ -45,8 +45,10 @@ pub(super) fn find(paths: &[PathBuf], given: &[String]) -> (Vec<Named>, Vec<Comm
     for path in paths {
         let sources = sources(&files, path);
         if sources.is_empty() {
-            errors
-                .push(CommandError::user(format!("there is no page (*.md) or script (*.rhai) in {}", path.display())));
+            errors.push(CommandError::user(format!(
+                "there is no lesson (*.md) or script (*.rhai) in {}",
+                path.display()
+            )));
         }
         errors.extend(sources.iter().filter_map(|source| add(&files, source, given, &mut all).err()));
     }

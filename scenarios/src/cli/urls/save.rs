@@ -29,7 +29,7 @@ pub(super) struct Saver {
 
 #[derive(Debug, thiserror::Error)]
 enum SaveError {
-    #[error("it is no http or https URL whose path can be a file in _urls")]
+    #[error("only an http or https URL whose path is a valid file name can be saved in _urls")]
     NoPlace,
     #[error("{} is a link, and downloads are not written through links", .0.display())]
     Link(PathBuf),
@@ -37,7 +37,7 @@ enum SaveError {
     TooMuch,
     #[error("the server sends a web page, not a manifest")]
     Html,
-    #[error("{0} has other content and the same file, since port and query are not part of its name")]
+    #[error("{0} has other content but would be saved in the same file, because file names omit port and query")]
     SameFile(String),
     #[error("the download differs from its checksum in {CHECKSUMS}; --update accepts it")]
     Differs,

@@ -73,9 +73,11 @@ fn why_skipped(named: &Named, allowed_hosts: &[String]) -> Option<String> {
     Some(match named.used? {
         UrlUse::Repository => "a repository, not a file".to_owned(),
         UrlUse::Request => "the command sends a request, or runs in a container".to_owned(),
-        _ if named.url.contains(['$', '<', '{', '*']) => "a part of it is not known; give it whole to --url".to_owned(),
+        _ if named.url.contains(['$', '<', '{', '*']) => {
+            "the URL has a variable or placeholder; pass the full URL to --url".to_owned()
+        }
         UrlUse::Download if hosts::is_local(host) && !hosts::is_allowed(host, allowed_hosts) => {
-            format!("taken for a server in the cluster; if it is yours, add --allow-host {host}")
+            format!("treated as a server inside the cluster; to download from it, add --allow-host {host}")
         }
         UrlUse::Download | UrlUse::Manifest => return None,
     })
