@@ -35,13 +35,13 @@ pub struct Limits {
 
 /// Name, default and meaning of each bound: what `--limit` takes and the reference prints.
 pub const NAMES: [(&str, u64, &str); 7] = [
-    ("operations", 100_000_000, "operations the script may execute in all"),
-    ("calls", 64, "depth of function calls"),
-    ("string", 64 << 20, "longest string, in bytes"),
-    ("array", 200_000, "elements of an array, nested ones included"),
-    ("map", 100_000, "entries of a map, nested ones included"),
-    ("output", 64 << 20, "size of the transcript, in bytes"),
-    ("reconcile", 10_000_000, "operations of one run of a reconcile or a scheduler plugin"),
+    ("operations", 100_000_000, "the total number of Rhai operations that the script executes"),
+    ("calls", 64, "the depth of nested function calls"),
+    ("string", 64 << 20, "the length of a string, in bytes"),
+    ("array", 200_000, "the number of elements in an array, including nested elements"),
+    ("map", 100_000, "the number of entries in a map, including nested entries"),
+    ("output", 64 << 20, "the size of the transcript, in bytes"),
+    ("reconcile", 10_000_000, "the number of Rhai operations in one call of `reconcile` or of a scheduler plugin"),
 ];
 
 impl Default for Limits {

@@ -73,7 +73,7 @@ pub(crate) const TABLE: &[Inside] = &[
         "cache.get(kind, key)",
         2..=2,
         cache_get,
-        "the object in the cache, possibly outdated; `()` if there is none",
+        "returns the object from the cache, which may be outdated, or `()` if the cache does not have it",
     ),
     inside(
         On::Cache,
@@ -81,7 +81,8 @@ pub(crate) const TABLE: &[Inside] = &[
         "cache.list(kind, selection)",
         1..=2,
         cache_list,
-        "the objects in the cache, of all namespaces; the optional `selection` is a namespace or a map such as `#{ namespace: \"shop\", labels: \"app=web\" }`",
+        "returns the cached objects of a kind, from all namespaces. To narrow the list, pass a `selection`: a \
+         namespace, or a map such as `#{ namespace: \"shop\", labels: \"app=web\" }`",
     ),
     inside(
         On::Api,
@@ -89,7 +90,7 @@ pub(crate) const TABLE: &[Inside] = &[
         "api.get(kind, key)",
         2..=2,
         api_get,
-        "the current object from the API server; `()` if there is none",
+        "returns the current object from the API server, or `()` if it does not exist",
     ),
     inside(
         On::Api,
@@ -97,7 +98,8 @@ pub(crate) const TABLE: &[Inside] = &[
         "api.list(kind, selection)",
         1..=2,
         api_list,
-        "the current objects from the API server; the selection may also have `fields`",
+        "returns the current objects from the API server. `selection` is as for `cache.list`, and may also have a \
+         field selector in `fields`",
     ),
     inside(
         On::Api,
@@ -105,7 +107,7 @@ pub(crate) const TABLE: &[Inside] = &[
         "api.create(object)",
         1..=1,
         api_create,
-        "creates an object from a map like a manifest; returns the stored object",
+        "creates an object from a manifest that is written as a map, and returns the stored object",
     ),
     inside(
         On::Api,
@@ -113,16 +115,25 @@ pub(crate) const TABLE: &[Inside] = &[
         "api.update(object)",
         1..=1,
         api_update,
-        "replaces an object; if it has a `resourceVersion`, only if it has not changed since that version",
+        "replaces an object. If `object` has a `resourceVersion`, the update succeeds only if the stored object still \
+         has that version",
     ),
-    inside(On::Api, "update_status", "api.update_status(object)", 1..=1, api_update_status, "the same for its status"),
+    inside(
+        On::Api,
+        "update_status",
+        "api.update_status(object)",
+        1..=1,
+        api_update_status,
+        "replaces the status of an object, with the same check as `api.update`",
+    ),
     inside(
         On::Api,
         "patch",
         "api.patch(kind, key, patch, options)",
         3..=4,
         api_patch,
-        "changes parts of an object: a map is a merge patch, an array a JSON patch; options are `type` (`\"strategic\"`) and `subresource` (`\"status\"`)",
+        "patches an object. A map is a merge patch, and an array is a JSON patch. The options are `type` \
+         (`\"strategic\"`) and `subresource` (`\"status\"`)",
     ),
     inside(
         On::Api,
@@ -130,7 +141,8 @@ pub(crate) const TABLE: &[Inside] = &[
         "api.delete(kind, key, options)",
         2..=3,
         api_delete,
-        "deletes an object; options are `grace` (seconds), `propagation`, and the preconditions `uid` and `resource_version`",
+        "deletes an object. The options are `grace` (the grace period in seconds), `propagation`, and the \
+         preconditions `uid` and `resource_version`",
     ),
     inside(
         On::Api,
@@ -138,7 +150,7 @@ pub(crate) const TABLE: &[Inside] = &[
         "api.event(object, type, reason, message)",
         3..=4,
         api_event,
-        "creates an Event about an object; the optional `type` is `\"Normal\"` (default) or `\"Warning\"`",
+        "creates an Event for an object. The optional `type` is `\"Normal\"` (default) or `\"Warning\"`",
     ),
     inside(
         On::Nothing,
@@ -146,7 +158,8 @@ pub(crate) const TABLE: &[Inside] = &[
         "requeue_after(duration)",
         1..=1,
         requeue_after,
-        "reconciles the key again after that time (`\"10s\"`, or a number of seconds), unless the reconcile fails: `return requeue_after(\"10s\")`",
+        "reconciles the key again after that time, unless the current reconcile fails. Give a duration or a number of \
+         seconds, as in `return requeue_after(\"10s\")`",
     ),
     inside(
         On::Nothing,
@@ -157,14 +170,14 @@ pub(crate) const TABLE: &[Inside] = &[
         "reconciles the key again with back-off, as after a failure",
     ),
     inside(On::Nothing, "log", "log(text)", 1..=1, print, "writes a line to the transcript and to the trace"),
-    inside(On::Nothing, "print", "print(value)", 1..=1, print, "the same"),
+    inside(On::Nothing, "print", "print(value)", 1..=1, print, "prints a value, in the same way as `log`"),
     inside(
         On::Nothing,
         "now",
         "now()",
         0..=0,
         now,
-        "virtual time, as of the start of the reconcile or the last answer",
+        "returns the virtual time at the start of the reconcile, or at the latest response from the API server",
     ),
     inside(
         On::Nothing,
@@ -172,7 +185,7 @@ pub(crate) const TABLE: &[Inside] = &[
         "seconds()",
         0..=1,
         seconds,
-        "the same in seconds; with a duration, its length in seconds",
+        "returns the time of `now()` in seconds. With a duration as its argument, it converts that duration to seconds",
     ),
     inside(
         On::Nothing,
@@ -180,7 +193,7 @@ pub(crate) const TABLE: &[Inside] = &[
         "timestamp()",
         0..=0,
         timestamp,
-        "the same in the format of the API: `\"2026-01-01T00:01:00Z\"`",
+        "returns the time of `now()` as a Kubernetes timestamp, such as `\"2026-01-01T00:01:00Z\"`",
     ),
     inside(
         On::Nothing,
@@ -188,7 +201,8 @@ pub(crate) const TABLE: &[Inside] = &[
         "age(object)",
         1..=1,
         age,
-        "seconds since its `creationTimestamp`; or since a timestamp given as text",
+        "returns the seconds since the object's `creationTimestamp`. You can also pass a timestamp string instead of \
+         an object",
     ),
     inside(
         On::Nothing,
@@ -196,7 +210,8 @@ pub(crate) const TABLE: &[Inside] = &[
         "owner_reference(object)",
         1..=1,
         owner_reference,
-        "an entry for `metadata.ownerReferences` that makes the object the controller of another",
+        "returns an entry for the `metadata.ownerReferences` of another object, which makes `object` its controlling \
+         owner",
     ),
 ];
 

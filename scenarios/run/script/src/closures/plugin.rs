@@ -27,12 +27,13 @@ pub(crate) const FIELDS: [(&str, &[(&str, &str)]); 2] = [
         &[
             ("name", "its name"),
             ("namespace", "its namespace"),
-            ("labels", "its labels, a map"),
+            ("labels", "its labels, as a map"),
             ("priority", "its priority"),
-            ("spec", "its spec, a map"),
+            ("spec", "its spec, as a map"),
             (
                 "request(resource)",
-                "what it requests: `\"cpu\"` in millicores, `\"memory\"` in bytes, others in their own units",
+                "the pod's request for a resource: `\"cpu\"` in millicores, `\"memory\"` in bytes, and other resources \
+                 in their own units",
             ),
         ],
     ),
@@ -40,12 +41,15 @@ pub(crate) const FIELDS: [(&str, &[(&str, &str)]); 2] = [
         "node",
         &[
             ("name", "its name"),
-            ("labels", "its labels, a map"),
-            ("taints", "its taints, an array of maps"),
-            ("unschedulable", "whether it is cordoned"),
-            ("pods", "number of its pods, assumed ones included"),
+            ("labels", "its labels, as a map"),
+            ("taints", "its taints, as an array of maps"),
+            ("unschedulable", "whether the node is cordoned"),
+            (
+                "pods",
+                "the number of pods on the node, including pods that the scheduler has assigned but not yet bound",
+            ),
             ("allocatable(resource)", "the allocatable amount of a resource, in the units of `request`"),
-            ("requested(resource)", "what its pods request"),
+            ("requested(resource)", "the total amount of a resource that the node's pods request"),
             ("free(resource)", "`allocatable` minus `requested`"),
         ],
     ),

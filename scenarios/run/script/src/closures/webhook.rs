@@ -9,15 +9,20 @@ use crate::errors::{Fallible, Problem, readable_type};
 /// The possible results, for the reference.
 pub(crate) const ANSWERS: &[(&str, &str)] = &[
     ("allow()", "the request is allowed"),
-    ("allow([warning])", "allowed, with warnings that kubectl prints"),
-    ("deny(reason)", "rejected with 403 and this reason"),
-    ("deny(reason, code)", "rejected with another HTTP status"),
+    ("allow([warning])", "the request is allowed, with warnings that kubectl prints"),
+    ("deny(reason)", "the request is rejected with status 403 and this reason"),
+    ("deny(reason, code)", "the request is rejected with this reason and this HTTP status"),
     (
         "patch(operations)",
-        "allowed, with the operations of a JSON patch: `patch([#{ op: \"add\", path: \"/metadata/labels/x\", value: \"y\" }])`",
+        "the request is allowed, and the object is changed by a JSON patch, as in `patch([#{ op: \"add\", path: \
+         \"/metadata/labels/x\", value: \"y\" }])`",
     ),
-    ("the changed object", "allowed, with the object changed to this: `let pod = request.object; pod.spec.… = …; pod`"),
-    ("true, false, ()", "allowed, rejected, allowed"),
+    (
+        "the changed object",
+        "the request is allowed, and the returned object replaces the original, as in `let pod = \
+        request.object; pod.spec.… = …; pod`",
+    ),
+    ("true, false, ()", "`true` and `()` allow the request, and `false` rejects it"),
 ];
 
 pub(super) fn register(engine: &mut Engine) {

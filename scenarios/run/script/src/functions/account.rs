@@ -17,26 +17,36 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "account",
     group: Group::Objects,
     signatures: &["account()", "account(from)", "account(from, to)"],
-    summary: "Returns what has happened, from the [account of the run](account.md), as a map. `from` and `to` count \
-        from the start of the script, as for `at`; without `to` the period ends now. Times are in seconds, and unknown \
-        values are `()`.\n\n\
-        | map | fields | value |\n\
+    summary: "Returns a map that summarizes what happened in a period of the run. The data comes from the \
+        [account](account.md), which is wavetank's summary of the run. `from` and `to` are measured from the start of \
+        the script. Without them, the period begins at the start of the script and ends now. Times in the result are \
+        in seconds, and unknown values are `()`.\n\n\
+        | entry of the result | fields | value |\n\
         |---|---|---|\n\
-        | `workloads[\"deployment/web\"]` | `desired`, `available`, `rollout` | at the end of the period |\n\
-        | | `fewest_available`, `restarts` | in the period |\n\
-        | | `below_desired`, `without_any` | how long it had too few pods, and none |\n\
-        | | `reasons` | a list: why pods went, waited, or were refused |\n\
-        | | `causes` | a list: the [causes](account.md#why-pods-wait) of the waits and refusals, such as `image-pull` |\n\
-        | `services[\"service/web\"]` | `ready_endpoints`, `fewest_ready_endpoints` | at the end; in the period |\n\
-        | `traffic[\"web\"]` | `served`, `lost` | numbers of requests, if they are \
-        [exact](account.md#requests-in-a-period) |\n\
-        | | `lost_at_least`, `lost_at_most`, `reasons` | always known |\n\
-        | | `hangs` | whether clients wait at the end for answers that will not come |\n\
-        | `nodes[\"worker-1\"]` | `state`, `cordoned`, `has_power` | at the end |\n\
-        | `leaders[\"etcd\"]` | | the leader at the end; also of each Lease in `kube-system` |\n\n\
-        Outside of the namespace `default`, a name is like `deployment/web (shop)`. The lists `faults` (`label`, \
-        `began`, `ended`, `targets`) and `failed_commands` (`line`, `exit_code`, `error`, `refusals`) have those of \
-        the period.",
+        | `workloads[\"deployment/web\"]` | `desired`, `available`, `rollout` | the numbers of desired and available \
+        pods, and the state of the rollout, at the end of the period |\n\
+        | | `fewest_available`, `restarts` | the lowest number of available pods, and the number of container \
+        restarts, during the period |\n\
+        | | `below_desired`, `without_any` | how long the workload had fewer available pods than desired, and how long \
+        it had none |\n\
+        | | `reasons` | a list of the reasons why pods were removed, had to wait, or were refused |\n\
+        | | `causes` | a list of short names for the [causes](account.md#why-pods-wait) of waiting and refused pods, \
+        such as `image-pull` |\n\
+        | `services[\"service/web\"]` | `ready_endpoints`, `fewest_ready_endpoints` | the number of ready endpoints at \
+        the end of the period, and the lowest number during the period |\n\
+        | `traffic[\"web\"]` | `served`, `lost` | the numbers of served and lost requests, if they are [known \
+        exactly](account.md#requests-in-a-period) for this period |\n\
+        | | `lost_at_least`, `lost_at_most`, `reasons` | a lower and an upper bound for the number of lost requests, \
+        and why they were lost. These fields are always known |\n\
+        | | `hangs` | whether, at the end of the period, clients are waiting for responses that will never come |\n\
+        | `nodes[\"worker-1\"]` | `state`, `cordoned`, `has_power` | the node's state, whether it is cordoned, and \
+        whether it has power, at the end of the period |\n\
+        | `leaders[\"etcd\"]` | | the leader of etcd at the end of the period. `leaders` also has the holder of each \
+        Lease in `kube-system` |\n\n\
+        An object outside the namespace `default` has a name such as `deployment/web (shop)`. The result also has two \
+        lists. `faults` has the faults of the period, each with `label`, `began`, `ended` and `targets`. \
+        `failed_commands` has the commands that failed in the period, each with `line`, `exit_code`, `error` and \
+        `refusals`.",
     example: "run_until(\"1m\");\n\
         kubectl(\"rollout restart deployment/web\");\n\
         run_for(\"30s\");\n\

@@ -21,15 +21,16 @@ const API_CLIENTS: Function = Function {
     name: "api_clients",
     group: Group::Faults,
     signatures: &["api_clients(target, #{ … })"],
-    summary: "Makes each running pod of a [target](#targets) a client of the API, also later ones, until `.end()`. \
-        It sends its requests as its ServiceAccount, which needs a role and a mounted token, and retries as \
-        client-go does. See [API server capacity](api-server.md). It returns a handle:\n\n\
+    summary: "Makes each running pod of a [target](#targets) send requests to the API server, until you call `.end()` \
+        on the returned handle. Pods that start later are included. Each pod authenticates as its ServiceAccount, so \
+        it needs a role and a mounted token. It retries as client-go does. See [API server capacity](api-server.md). \
+        The handle has these fields:\n\n\
         | field | value |\n\
         |---|---|\n\
-        | `running`, `watching` | numbers of pods that run, and of those whose watch is open |\n\
-        | `answered`, `failed` | numbers of lists and starts of watches |\n\
-        | `retried` | number of requests that were sent again after 429 |\n\
-        | `errors` | a map from the text of an error to its count |",
+        | `running`, `watching` | the number of running pods, and the number of pods that have an open watch |\n\
+        | `answered`, `failed` | the numbers of list and watch requests that were answered, and that failed |\n\
+        | `retried` | the number of requests that were sent again after a 429 response |\n\
+        | `errors` | a map from each error message to the number of times that it occurred |",
     example: "kubectl(\"create clusterrolebinding web --clusterrole=view --serviceaccount=default:default\");\n\
         let clients = api_clients(\"deployment/web\", #{ list: \"pods\", every: \"10s\" });\n\
         run_for(\"25s\");\n\
@@ -43,8 +44,9 @@ const API_SERVER: Function = Function {
     name: "api_server",
     group: Group::Faults,
     signatures: &["api_server(#{ … })"],
-    summary: "Changes the size of all API servers at once, without a restart. What the map leaves out stays as it \
-        is. `cluster` takes the same map as `api_server`.",
+    summary: "Changes the CPU, memory or other capacity settings of all API servers immediately, without a restart. \
+        Settings that you leave out keep their values. To set them from the start, pass the same map as the option \
+        `api_server` of [`cluster`](#cluster).",
     example: "api_server(#{ cpu: 8, memory: \"32Gi\" });",
     receiver: Receiver::Cluster,
     arity: 1..=1,
@@ -58,9 +60,9 @@ const CERTIFICATES_EXPIRE: Function = Function {
     name: "certificates_expire",
     group: Group::Faults,
     signatures: &["certificates_expire(duration)"],
-    summary: "Makes the certificates of the control plane so old that they expire after this time. Then kubectl, \
-        the controller manager and the scheduler are locked out, while pods run on. `kubeadm certs renew all` and a \
-        restart of these two processes end that.",
+    summary: "Makes the certificates of the control plane expire after `duration`. From then on, kubectl, the \
+        controller manager and the scheduler cannot connect to the API server, but pods keep running. To recover, run \
+        `kubeadm certs renew all`, and restart the controller manager and the scheduler.",
     example: "certificates_expire(\"10s\");\nrun_for(\"15s\");\n\
         expect(kubectl(\"get nodes\").code != 0, \"kubectl is locked out\");",
     receiver: Receiver::Cluster,

@@ -19,14 +19,15 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "chart",
     group: Group::Prose,
     signatures: &["chart()", "chart(#{…})"],
-    summary: "Draws a chart of the run so far into the folder `files` of the run, and returns the file's name. The \
-        map [describes the figure](figures.md): `title`, `rows`, `from`, `to`, `brackets`, `notes`, `kind`, `size`, \
-        `file` and more. With `steps` or `frames`, the first file's name is returned. Only scripts have these keys:\n\n\
+    summary: "Draws a figure of the run so far, saves it in `files/` in the run's output folder, and returns the name \
+        of the file. The map [describes the figure](figures.md) with keys such as `title`, `rows`, `from`, `to`, \
+        `brackets`, `notes`, `kind`, `size` and `file`. With `steps` or `frames`, which draw several files, the name \
+        of the first file is returned. These additional keys are available only in scripts:\n\n\
         | key | value |\n\
         |---|---|\n\
-        | `figure` | a TOML file with a description; the other keys replace its keys |\n\
-        | `runs` | a list of what `fork` has returned, drawn on one time axis |\n\
-        | `describe` | `true`: also prints the whole description, to be copied and changed |",
+        | `figure` | a TOML file that describes the figure. The other keys of the map override the keys in the file |\n\
+        | `runs` | a list of copies of the cluster that `fork` returned. They are drawn on one time axis |\n\
+        | `describe` | `true` also prints the complete description of the figure, which you can copy and change |",
     example: "chart(#{ kind: \"cascade\", of: \"deployment/web\", size: \"half-slide\" });",
     receiver: Receiver::Cluster,
     arity: 0..=1,

@@ -17,8 +17,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "expect",
         group: Group::Checks,
         signatures: &["expect(condition, message)"],
-        summary: "States a condition that must hold now; the message describes it. If it does not hold, the \
-            script continues, and the run ends with exit code 1. Returns whether it held.",
+        summary: "Checks that a condition is true now. `message` describes what you expect. If the condition is false, \
+            the script continues, but the run ends with exit code 1. Returns whether the condition was true.",
         example: "expect(pods().filter(|p| p.ready).len() == 3, \"all three replicas are ready\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -28,10 +28,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "expect_within",
         group: Group::Checks,
         signatures: &["expect_within(timeout, condition, message)", "expect_within(condition, message, timeout)"],
-        summary: "States a condition that must hold within a time, and lets virtual time pass until it does. The \
-            condition is a closure; it is tested whenever an object changes. A condition that holds only because \
-            a list is empty (`pods().all(…)` without pods) has checked nothing and does not count, here and in \
-            `expect`; to expect an empty list, write `pods().len() == 0`. Returns whether it held.",
+        summary: "Runs the simulation until a condition is true, and fails if that does not happen within the timeout. \
+            The condition is a closure, which wavetank evaluates whenever an object changes. Returns whether the \
+            condition became true.\n\n\
+            A condition that is true only because a list is empty, such as `pods().all(…)` when there are no pods, has \
+            checked nothing. Neither `expect_within` nor `expect` accepts such a condition as met. To expect an empty \
+            list, write `pods().len() == 0`.",
         example: "expect_within(\"30s\", || pods().filter(|p| p.ready).len() == 3, \"all three pods are ready\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,

@@ -14,10 +14,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "cluster",
         group: Group::Cluster,
         signatures: &["cluster(#{ … })", "cluster()"],
-        summary: "Starts a cluster, waits until it is idle, and returns it; that moment is the script's time \
-            zero. The map describes the cluster: the number of `nodes` and of `etcd` members, the latency \
-            `profile`, the `seed` and more, see below. A script has one cluster. `--seed` and `--profile` on the \
-            command line override the map, and the map overrides [`wavetank.toml`](../guides/project.md).",
+        summary: "Starts a simulated cluster, waits until it is idle, and returns it. The script's virtual time starts \
+            at zero at that moment. A script can create only one cluster.\n\n\
+            The map describes the cluster, such as the number of `nodes` and of `etcd` members, the latency `profile` \
+            and the `seed`. The flags `--seed` and `--profile` override the map, and the map overrides the project \
+            file, [`wavetank.toml`](../guides/project.md).",
         example: "let c = cluster(#{ nodes: 3, etcd: 3, profile: \"laptop\" });",
         receiver: Receiver::None,
         arity: 0..=1,
@@ -27,8 +28,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "setting",
         group: Group::Cluster,
         signatures: &["setting(name, default)"],
-        summary: "A value that can be set with `--set name=value`, or else the default. It must have the type of \
-            the default.",
+        summary: "Declares a parameter of the script and returns its value. The value is `default`, unless you set \
+            another on the command line with `--set name=value`. That value must have the same type as the default.",
         example: "let replicas = setting(\"replicas\", 5);",
         receiver: Receiver::None,
         arity: 2..=2,

@@ -19,14 +19,15 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "kubectl",
         group: Group::Commands,
         signatures: &["kubectl(command)", "kubectl(command, stdin)"],
-        summary: "Runs kubectl and waits for it to finish. The command is split into words as in a shell, quotes \
-            included; a leading `kubectl ` is optional. The second argument is standard input; a here-document in \
-            the command works as well. `top` needs a cluster with `metrics_server: true`. Returns `#{ code, \
-            stdout, stderr }`.\n\n\
-            A failed command does not stop the script. It is marked in the transcript and listed at the end of the \
-            run, unless the script expects the failure: it reads `code` or `stderr` of the result, as in \
-            `expect(kubectl(\"get pod old\").code == 1, \"it is gone\")`, or it has broken something that the \
-            command needs, such as the API server.",
+        summary: "Runs a kubectl command, waits for it to finish, and returns `#{ code, stdout, stderr }`. The command \
+            is split into words as in a shell, so you can use quotes. You may leave out the leading `kubectl`. Pass \
+            standard input as the second argument, or as a here-document in the command. `kubectl top` needs a cluster \
+            with `metrics_server: true`.\n\n\
+            A failed command does not stop the script. wavetank marks the command in the transcript and lists it at \
+            the end of the run, unless the script expects the failure. A failure is expected in two cases:\n\n\
+            * The script reads `code` or `stderr` of the result, as in `expect(kubectl(\"get pod old\").code == 1, \
+            \"it is gone\")`.\n\
+            * The script has broken something that the command needs, such as the API server.",
         example: "let answer = kubectl(\"get deployment web\");\nexpect(answer.code == 0, \"the API server answers\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
@@ -36,8 +37,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "apply",
         group: Group::Commands,
         signatures: &["apply(yaml)", "apply(#{ … })"],
-        summary: "Runs `kubectl apply -f -` with a manifest: YAML text, whose common indentation is removed, or a map, or a \
-            list of maps.",
+        summary: "Runs `kubectl apply -f -` with a manifest. The manifest is a YAML string, a map, or a list of maps. \
+            You can indent a YAML string: wavetank removes the indentation that all its lines share.",
         example: "apply(`\n    apiVersion: v1\n    kind: Namespace\n    metadata:\n      name: shop\n`);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -47,8 +48,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "kubectl_for",
         group: Group::Commands,
         signatures: &["kubectl_for(duration, command)", "kubectl_for(command, duration)"],
-        summary: "Runs kubectl in the foreground for a time and then stops it as Ctrl-C does, for example to show \
-            `get --watch`. Returns `#{ code, stdout, stderr }`.",
+        summary: "Runs kubectl in the foreground for `duration`, and then stops it as Ctrl-C does. Use it for commands \
+            that do not exit, such as `get --watch`. Returns `#{ code, stdout, stderr }`.",
         example: "kubectl_for(\"10s\", \"get deployment web -w\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -58,9 +59,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "start",
         group: Group::Commands,
         signatures: &["start(command)", "start(command, stdin)"],
-        summary: "Starts kubectl (or etcdctl, if the command begins with it) in the background and returns the \
-            process. Its output appears in the transcript, marked with its number. A process has `.output`, \
-            `.running` and `.code`, and `.wait()`, `.wait(timeout)` and `.stop()`.",
+        summary: "Starts kubectl in the background and returns the process. If the command begins with `etcdctl`, it \
+            starts etcdctl instead. The output appears in the transcript, marked with the number of the process, such \
+            as `[1]`. The process has the fields `.output`, `.running` and `.code`, and the methods `.wait()`, \
+            `.wait(timeout)` and `.stop()`.",
         example: "let watch = start(\"get deployment web -w\");\n\
             run_for(\"10s\");\n\
             watch.stop();\n\
@@ -73,7 +75,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "stop",
         group: Group::Commands,
         signatures: &["process.stop()", "load.stop()"],
-        summary: "Stops a process in the background, a load or traffic. [`end`](#end) does the same.",
+        summary: "Stops a background process that [`start`](#start) returned, or a running [`load`](#load) or \
+            [`traffic`](#traffic). [`end`](#end) does the same.",
         example: "let watch = start(\"get service web -w\");\nrun_for(\"5s\");\nwatch.stop();",
         receiver: Receiver::Value,
         arity: 1..=1,

@@ -21,8 +21,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "expect_eq",
         group: Group::Checks,
         signatures: &["expect_eq(found, expected)", "expect_eq(found, expected, message)"],
-        summary: "States that two values are equal now. If they are not, the transcript shows both, the script \
-            continues, and the run ends with exit code 1. Returns whether they were equal.",
+        summary: "Checks that two values are equal now. If they differ, the transcript shows both values and the \
+            script continues, but the run ends with exit code 1. Returns whether the values were equal.",
         example: "expect_eq(pods(\"deployment/web\").len(), 3, \"web has three pods\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
@@ -32,11 +32,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "expect_match",
         group: Group::Checks,
         signatures: &["expect_match(object, #{ … })", "expect_match(target, #{ … }, timeout)"],
-        summary: "States that an object has the fields of a partial description, as Chainsaw's `assert` does. The \
-            object is a [target](#targets) such as `\"deployment/web\"`, or a value. Fields that the description \
-            leaves out may have any value, and `()` means that a field is missing. Each item of a list must match \
-            some item of the object's list, and `[]` means an empty list. The description may also be YAML text. With a \
-            timeout, virtual time passes until the object matches. A failure names the first field that differs.",
+        summary: "Checks that an object has the given fields and values, like `assert` in the testing tool Chainsaw. \
+            The object is a [target](#targets) such as `\"deployment/web\"`, or a value of the script. The expected \
+            fields are a map or a YAML string. With a timeout, the simulation runs until the object matches. If the \
+            check fails, the message names the first field that differs.\n\n\
+            * Fields that you leave out may have any value.\n\
+            * `()` means that the field must be missing.\n\
+            * Each item of a list that you give must match some item of the object's list.\n\
+            * `[]` means that the list must be empty.",
         example: "kubectl(\"scale deployment web --replicas=5\");\n\
             expect_match(\"deployment/web\", #{ status: #{ readyReplicas: 5, conditions: [#{ type: \"Available\" }] } }, \"1m\");",
         receiver: Receiver::Cluster,

@@ -18,14 +18,17 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "controller",
         group: Group::Controllers,
         signatures: &["controller(name, #{ … })"],
-        summary: "Starts a custom controller: a process `controller/NAME` with its own informers, caches, work queue \
-            with back-off and connection, which can be crashed, hung and cut off like any other process. \
-            `reconcile` is called with the key of an object that has changed, with `cache`, the controller's view \
-            of the cluster, and with `api`, the API server. It moves the cluster towards the desired state, and \
-            need not know what has happened.\n\n\
-            If it throws an error, the key is retried after 5 ms, 10 ms … 1000 s, which the transcript reports \
-            once; an error in its code, such as an unknown field, stops the script. `this` keeps data between \
-            reconciles until the process exits. Variables of the script are copied when the controller is created.",
+        summary: "Starts a custom controller that is written in the script. The controller runs as the process \
+            `controller/NAME`, with its own informers, caches, connection, and work queue with back-off. You can crash \
+            it, suspend it or cut it off like any other process.\n\n\
+            The closure `reconcile` is called with three arguments: the `key` of an object that has changed, the \
+            `cache` (the controller's view of the cluster), and `api` (the API server). It should move the cluster \
+            towards the desired state, and does not need to know what has changed. [Inside a \
+            reconcile](#inside-a-reconcile) lists the functions that it can call.\n\n\
+            If `reconcile` throws an error, the key is retried after 5 ms, then 10 ms and so on, up to 1000 s. The \
+            transcript reports this once. A programming error in the closure, such as an unknown field, stops the \
+            script. Use `this` to keep data between reconciles: it lasts until the process exits. The closure sees \
+            copies of the script's variables, made when the controller is created.",
         example: "controller(\"auto-delete\", #{\n    watch: \"pods\",\n    reconcile: |key, cache, api| {\n        let pod = \
             cache.get(\"pods\", key);\n        if pod == () || pod.deleting { return; }\n        let left = 60 - age(pod);\n        \
             if left > 0 { return requeue_after(left); }\n        api.delete(\"pods\", key);\n    }\n});",
@@ -37,10 +40,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "scheduler_plugin",
         group: Group::Controllers,
         signatures: &["scheduler_plugin(name, #{ … })"],
-        summary: "Adds a plugin to the scheduler, from the next pod on. Each function is called once for a pod, \
-            with all nodes: `filter` returns an array with true or a reason for rejection for each node, and \
-            `score` an array with a number from 0 to 100 for each node. Preemption cannot free a node that the \
-            plugin rejects. If a function fails, the pod is not scheduled, and its event says why.",
+        summary: "Adds a plugin that is written in the script to the scheduler. The plugin applies from the next pod \
+            that is scheduled. The map has the closure `filter`, the closure `score`, or both. Each is called once for \
+            a pod, with the pod and the list of all nodes:\n\n\
+            * `filter` returns an array with one entry for each node: `true`, or the reason why the node is rejected.\n\
+            * `score` returns an array with a number from 0 to 100 for each node.\n\n\
+            Preemption cannot make room on a node that the plugin rejects. If a closure fails, the pod is not \
+            scheduled, and the pod's Event gives the reason.",
         example: "scheduler_plugin(\"gpu-first\", #{\n    weight: 10,\n    score: |pod, nodes| nodes.map(|n| if \
             n.free(\"nvidia.com/gpu\") > 0 { 100 } else { 0 })\n});",
         receiver: Receiver::Cluster,

@@ -29,12 +29,15 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "drain_nodes",
         group: Group::Commands,
         signatures: &["drain_nodes(nodes)", "drain_nodes(nodes, #{ … })"],
-        summary: "Runs `kubectl drain` for a node, or for all of a list at once, also for pods with `emptyDir` or \
-            without a controller. Gives up after 10 minutes without [progress](clouds.md#drains). Returns the list of \
-            the drained nodes.\n\n\
-            With `timeout: \"15m\"` it gives up after that time instead. With `force: true` it then deletes the \
-            remaining pods. `protected_by` names an annotation, such as `karpenter.sh/do-not-disrupt`: a node is left \
-            alone if it or one of its pods has the value `\"true\"`; with `force`, such pods stay until the end.",
+        summary: "Runs `kubectl drain` for one node, or for a list of nodes at the same time, and returns the list of \
+            the nodes that were drained. The drain also evicts pods that have an `emptyDir` volume or no controller. \
+            It gives up after 10 minutes without [progress](clouds.md#drains). The map has these options:\n\n\
+            * `timeout: \"15m\"` makes the drain give up after that time instead.\n\
+            * `force: true` deletes the remaining pods when the drain gives up.\n\
+            * `protected_by` names an annotation, such as `karpenter.sh/do-not-disrupt`. A node is not drained if this \
+            annotation is `\"true\"` on the node or on one of its pods. With `force`, only the annotation on the node \
+            itself prevents the drain, and pods that have the annotation keep running until the drain gives up and \
+            deletes them.",
         example: "let drained = drain_nodes(\"worker-1\", #{ timeout: \"15m\" });\n\
             expect(drained == [\"worker-1\"], \"the node is empty\");",
         receiver: Receiver::Cluster,
@@ -45,7 +48,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "shuffled",
         group: Group::Faults,
         signatures: &["shuffled(list)"],
-        summary: "The list in a random order, which depends only on the seed and on the list.",
+        summary: "Returns the list in a random order. The order depends only on the run's seed and on the list.",
         example: "let first = shuffled([\"worker-1\", \"worker-2\"])[0];\nkubectl(`cordon ${first}`);",
         receiver: Receiver::Cluster,
         arity: 1..=1,

@@ -16,13 +16,13 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "end",
     group: Group::Faults,
     signatures: &["fault.end()"],
-    summary: "Ends exactly the fault whose function has returned the handle `fault`, and no other: a process that a \
-        second fault keeps down stays down. If the fault is already over (ended, repaired by name, or replaced by \
-        a later call for the same thing), nothing happens. It also stops a load, traffic, or a process in the \
-        background.\n\n\
-        The handle of `during` or `chaos` ends their active faults and cancels those that have not started. A \
-        fault that is active at a `fork` is ended separately in each copy; one that starts later can be ended only \
-        in its own.",
+    summary: "Ends one fault. `fault` is the handle that you got when you started the fault. Other faults stay active: \
+        if two faults keep a process down and you end one, the process stays down. Nothing happens if the fault is \
+        already over because it was ended, [repaired](#repairs-by-name), or replaced by a later call for the same \
+        thing. `.end()` also stops a `load`, `traffic` or a background process.\n\n\
+        On the handle of `during` or `chaos`, `.end()` ends their active faults and cancels the faults that have not \
+        started yet. If a fault is active when you call `fork`, end it separately in each copy of the cluster. A fault \
+        that starts after the `fork` can be ended only in the copy in which it started.",
     example: "let lag = slow_link(\"worker-1\", \"kube-apiserver\", \"80ms\");\n\
         let outage = crash(\"etcd-0\");\n\
         at(\"+10s\", || lag.end());\n\

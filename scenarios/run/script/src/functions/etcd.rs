@@ -18,14 +18,15 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "etcdctl",
         group: Group::Etcd,
         signatures: &["etcdctl(command)", "etcdctl(command, stdin)"],
-        summary: "Runs etcdctl and waits for it to finish. As for `kubectl`, the command is split into words as in a \
-            shell, a leading `etcdctl ` is optional, and the second argument is standard input (for `txn` and \
-            `put`). Without `--endpoints` it connects to 127.0.0.1:2379, the first member; the others listen on \
-            3379, 4379 …, and `--cluster` finds them. There is no TLS. Returns `#{ code, stdout, stderr }`.\n\n\
-            The output can be piped through text tools: `| grep`, `| wc -l`, `| head`, `| cut`, `| sort` and the \
-            like. `snapshot save` writes to a virtual file that `etcdutl` can read; nothing is written to the real \
-            disk. The keys are exactly those of a real API server. The values are protobuf behind `k8s\\0`, \
-            or JSON for custom resources.",
+        summary: "Runs an etcdctl command, waits for it to finish, and returns `#{ code, stdout, stderr }`. The \
+            command is split into words as in a shell, and you may leave out the leading `etcdctl`. The second \
+            argument is standard input, for `txn` and `put`.\n\n\
+            Without `--endpoints`, etcdctl connects to the first member, at 127.0.0.1:2379. The other members listen \
+            on the ports 3379, 4379 and so on, and `--cluster` finds them. The members do not use TLS.\n\n\
+            You can pipe the output through text tools such as `grep`, `wc -l`, `head`, `cut` and `sort`. `snapshot \
+            save` writes a simulated file that `etcdutl` can read, and writes nothing to your disk. The keys in etcd \
+            are exactly those that a real API server writes. The values are protobuf with the prefix `k8s\\0`, or JSON \
+            for custom resources.",
         example: "etcdctl(\"get /registry/deployments --prefix --keys-only | head -1\");\n\
             let members = etcdctl(\"member list | wc -l\");\n\
             expect(members.code == 0, \"etcd answers\");",
@@ -37,9 +38,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "etcdctl_for",
         group: Group::Etcd,
         signatures: &["etcdctl_for(duration, command)", "etcdctl_for(command, duration)"],
-        summary: "Runs etcdctl in the foreground for a time and then stops it as Ctrl-C does, for example to show \
-            `watch`. The output can be piped through `grep`, `cut` and `tr`, line by line. To run it in the \
-            background: `start(\"etcdctl watch …\")`. Returns `#{ code, stdout, stderr }`.",
+        summary: "Runs etcdctl in the foreground for `duration`, and then stops it as Ctrl-C does. Use it for commands \
+            that do not exit, such as `watch`. You can pipe the output through `grep`, `cut` and `tr`, which process \
+            it line by line. To run etcdctl in the background instead, use `start(\"etcdctl watch …\")`. Returns `#{ \
+            code, stdout, stderr }`.",
         example: "at(\"+1s\", || etcdctl(\"put greeting hello\"));\netcdctl_for(\"10s\", \"watch greeting\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -49,10 +51,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "etcdutl",
         group: Group::Etcd,
         signatures: &["etcdutl(command)"],
-        summary: "Runs etcdutl on the virtual files: snapshots that `etcdctl snapshot save` has written, and the \
-            members' data directories, `NAME.etcd` (`etcd-0.etcd`, `etcd-1.etcd` …; in a cluster with only etcd \
-            `default.etcd`, or `m1.etcd` and so on). Commands: `snapshot status`, `snapshot restore`, `hashkv`, \
-            `defrag`. Returns `#{ code, stdout, stderr }`.",
+        summary: "Runs an etcdutl command and returns `#{ code, stdout, stderr }`. The supported commands are \
+            `snapshot status`, `snapshot restore`, `hashkv` and `defrag`.\n\n\
+            The commands work on simulated files: the snapshots that `etcdctl snapshot save` has written, and the data \
+            directories of the members. These directories are named `etcd-0.etcd`, `etcd-1.etcd` and so on. In a \
+            cluster with `only: \"etcd\"`, they are named `default.etcd`, or `m1.etcd` and so on.",
         example: "etcdctl(\"snapshot save backup.db | tail -1\");\netcdutl(\"snapshot status backup.db\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -62,9 +65,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "etcd_start",
         group: Group::Etcd,
         signatures: &["etcd_start(directory)"],
-        summary: "Starts an etcd member on a virtual data directory: one that `etcdutl snapshot restore` has \
-            created, or the member's own. The member that it replaces must be down: `terminate(\"etcd-0\")`. \
-            Which member that is follows from the order of the names in `--initial-cluster`.",
+        summary: "Starts an etcd member with a simulated data directory: either a directory that `etcdutl snapshot \
+            restore` has created, or the member's own directory. First stop the member that the new one replaces, for \
+            example with `terminate(\"etcd-0\")`. The order of the names in `--initial-cluster` determines which \
+            member is replaced.",
         example: "cluster(#{ only: \"etcd\" });\n\
             etcdctl(\"snapshot save backup.db\");\n\
             terminate(\"etcd-0\");\n\
@@ -78,9 +82,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "etcd_join",
         group: Group::Etcd,
         signatures: &["etcd_join(name, peer_url)"],
-        summary: "Starts an etcd member that `etcdctl member add` has added, with an empty data directory \
-            `NAME.etcd`. Its client port is the one below its peer port. Members start in the order in which \
-            they were added.",
+        summary: "Starts an etcd member that you have added with `etcdctl member add`. The member gets an empty data \
+            directory, `NAME.etcd`. Its client port is its peer port minus one. Start the members in the order in \
+            which you added them.",
         example: "cluster(#{ only: \"etcd\", etcd: 3 });\n\
             run_for(\"10s\");\n\
             etcdctl(\"member add m4 --peer-urls=http://127.0.0.1:5380 --learner | head -1\");\n\
@@ -94,10 +98,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Etcd,
         signatures: &["curl(command)"],
         summary: "Sends an HTTP request to a local port that `kubectl port-forward` forwards, or to an etcd member. \
-            A member serves `/metrics` (Prometheus text with etcd's own names; the first member also on port 2381, \
-            as with kubeadm), `/health`, `/livez`, `/readyz` and `/version`. The output can be piped through text \
-            tools, as with `etcdctl`. Takes no virtual time. Returns `#{ code, stdout, stderr }`. For other \
-            addresses and options, use `curl` in [`shell`](#shell).",
+            The request takes no virtual time. You can pipe the output through text tools, as with `etcdctl`. Returns \
+            `#{ code, stdout, stderr }`. For other addresses and options, run `curl` with [`shell`](#shell).\n\n\
+            An etcd member serves `/health`, `/livez`, `/readyz`, `/version` and `/metrics`. The metrics are in the \
+            Prometheus text format and have the same names as in a real etcd. The first member also serves its metrics \
+            on port 2381, as it does with kubeadm.",
         example: "curl(\"-s http://127.0.0.1:2379/metrics | grep ^etcd_server_leader_changes\");\n\
             start(\"port-forward service/web 8080:80\");\n\
             run_for(\"1s\");\n\

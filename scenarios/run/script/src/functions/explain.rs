@@ -15,19 +15,25 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "explain",
     group: Group::Objects,
     signatures: &["explain(\"pod/NAME\")", "explain(\"pod/NAME\", attempt)"],
-    summary: "Explains why the scheduler placed a pod, the [target](#targets), on its node, or why it found none. It \
-        prints which filters rejected which nodes, how the plugins scored the others (each score times its weight) \
-        and what preemption did. The default is the last attempt. In clusters of more than 100 nodes, only the 20 \
-        best nodes and 20 nodes for each reason are named. Returns a map:\n\n\
+    summary: "Explains why the scheduler placed a pod on its node, or why it found no node for the pod. It prints \
+        which filters rejected which nodes, how the plugins scored the remaining nodes (each score times the plugin's \
+        weight), and what preemption did.\n\n\
+        The pod is a [target](#targets). `attempt` is the number of the scheduling attempt to explain, by default the \
+        last one. In a cluster of more than 100 nodes, the explanation names only the 20 best nodes, and 20 nodes for \
+        each reason for rejection. Returns a map:\n\n\
         | field | value |\n\
         |---|---|\n\
-        | `node`, `message`, `scheduler` | the chosen node or `()`, the message, the scheduler's name |\n\
-        | `attempt`, `attempts` | the number of this attempt, and of all |\n\
-        | `woken`, `cause` | what triggered the attempt |\n\
-        | `nodes`, `evaluated`, `fitting` | numbers of nodes |\n\
-        | `scores` | a list, best first: `node`, `total` and one number per plugin |\n\
-        | `rejected` | a list: `plugin`, `reasons`, `count`, `nodes` |\n\
-        | `nominated`, `victims` | the result of preemption |",
+        | `node`, `message`, `scheduler` | the chosen node (`()` if there is none), the scheduler's message, and the \
+        scheduler's name |\n\
+        | `attempt`, `attempts` | the number of this attempt, and the total number of attempts |\n\
+        | `woken`, `cause` | the event that moved the pod into the scheduler's active queue, and what triggered the \
+        attempt |\n\
+        | `nodes`, `evaluated`, `fitting` | how many nodes there are, how many the filters evaluated, and how many \
+        passed the filters |\n\
+        | `scores` | a list of the scored nodes, best first. Each has `node`, `total` and one score for each plugin |\n\
+        | `rejected` | a list of the reasons why nodes were rejected. Each has `plugin`, `reasons`, `count` and \
+        `nodes` |\n\
+        | `nominated`, `victims` | the node that preemption nominated, and the pods that it chose to evict |",
     example: "let decision = explain(`pod/${pods()[0].name}`);\n\
         expect(decision.scores[0].total >= decision.scores[1].total, \"the best node won\");",
     receiver: Receiver::Cluster,

@@ -19,10 +19,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "crash",
         group: Group::Faults,
         signatures: &["crash(process)"],
-        summary: "Kills a [process](#processes-and-machines), or each of a list, with SIGKILL; a machine loses \
-            power, and its containers are gone. Data that was not written to disk is lost. It stays down until the \
-            fault ends; in a cluster with `like`, the pod of a process is in CrashLoopBackOff for that time. \
-            The containers of [pods](#targets) are killed whenever they start, and start at once when the fault ends.",
+        summary: "Kills a [process](#processes-and-machines), or each process of a list, with SIGKILL. Data that the \
+            process has not written to disk is lost, and the process stays down until the fault ends. If the cluster \
+            was created with `like`, so that the control plane runs in pods, the pod of the process is in \
+            CrashLoopBackOff during that time.\n\n\
+            If you name a machine, it loses power, and its containers are gone. If you name [pods](#targets), their \
+            containers are killed again each time they start. When the fault ends, these containers start immediately.",
         example: "let fault = crash(\"kubelet/worker-1\");\nrun_for(\"30s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -32,8 +34,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "leader",
         group: Group::Faults,
         signatures: &["leader(component)"],
-        summary: "The name of the [process](#processes-and-machines) that leads now, of `etcd`, `kube-scheduler`, \
-            `kube-controller-manager` or `controller/NAME`. It is an error if none does.",
+        summary: "Returns the name of the [process](#processes-and-machines) that is the current leader of a \
+            component. The component is `etcd`, `kube-scheduler`, `kube-controller-manager` or `controller/NAME`. It \
+            is an error if the component has no leader.",
         example: "crash(leader(\"kube-scheduler\"));",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -43,10 +46,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "terminate",
         group: Group::Faults,
         signatures: &["terminate(process)"],
-        summary: "Stops a process, or each of a list, with SIGTERM, so that it shuts down gracefully (the scheduler \
-            releases its lease, an etcd leader hands over), as when the manifest of its static pod is moved away, \
-            which is what happens in a cluster with `like`. It stays down until the fault ends. `node/worker-2` is \
-            the whole machine, as with `shutdown`. [Pods](#targets) are deleted, with their grace period.",
+        summary: "Stops a [process](#processes-and-machines), or each process of a list, with SIGTERM. The process \
+            shuts down gracefully: for example, the scheduler releases its lease, and an etcd leader hands over to \
+            another member. The process stays down until the fault ends. If the cluster was created with `like`, \
+            wavetank stops the process by moving the manifest of its static pod away.\n\n\
+            If you name a machine, such as `node/worker-2`, it shuts down as with [`shutdown`](#shutdown). If you name \
+            [pods](#targets), they are deleted with their usual grace period.",
         example: "terminate(\"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -56,8 +61,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "restart",
         group: Group::Faults,
         signatures: &["restart(process)"],
-        summary: "Starts a process, or each of a list, that `crash` or `terminate` has stopped, and ends all faults \
-            that keep it down; `node/worker-2` boots a machine, `zone/a` all machines of a zone.",
+        summary: "Starts a process that `crash` or `terminate` has stopped, or each process of a list, and ends all \
+            faults that keep the process down. `restart(\"node/worker-2\")` boots a machine, and `restart(\"zone/a\")` \
+            boots all machines of a zone.",
         example: "terminate(\"kube-scheduler\");\nrun_for(\"10s\");\nrestart(\"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -67,11 +73,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "hang",
         group: Group::Faults,
         signatures: &["hang(process)"],
-        summary: "Suspends a process, or each of a list, as SIGSTOP does: it keeps its memory and its connections \
-            but handles nothing, not even its timers, until the fault ends. Others notice only that it does not \
-            respond: a leader's lease expires, requests are not answered. In a cluster with `like`, the kubelet's \
-            liveness probe restarts a hanging component after about two minutes. \
-            [Pods](#targets) answer neither requests nor probes.",
+        summary: "Suspends a [process](#processes-and-machines), or each process of a list, as SIGSTOP does. The \
+            process keeps its memory and its connections, but handles nothing, not even its own timers, until the \
+            fault ends. Other processes notice only that it does not respond: its leader lease expires, and requests \
+            to it get no answer.\n\n\
+            If the cluster was created with `like`, a suspended control plane component fails its liveness probe, and \
+            the kubelet restarts it after about two minutes. If you name [pods](#targets), they answer neither \
+            requests nor probes.",
         example: "let fault = hang(\"kube-scheduler\");\nrun_for(\"30s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -81,9 +89,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "resume",
         group: Group::Faults,
         signatures: &["resume(process)"],
-        summary: "Lets a hanging process, or each of a list, continue: it handles everything that has arrived in \
-            the meantime at once. A leader that has lost its lease notices this at its next attempt to renew it, \
-            and exits ten seconds later.",
+        summary: "Resumes a process that `hang` has suspended, or each process of a list. The process immediately \
+            handles everything that has arrived in the meantime. A leader that has lost its lease notices this when it \
+            next tries to renew the lease, and exits ten seconds later.",
         example: "hang(\"kube-scheduler\");\nrun_for(\"5s\");\nresume(\"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -93,9 +101,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "add_node",
         group: Group::Faults,
         signatures: &["add_node(name)", "add_node(#{ … })"],
-        summary: "Adds a node to the cluster now: a machine whose kubelet starts and registers it. The map is as \
-            in `nodes` of `cluster`: name, cpu, memory, pods, labels, taints, images, resources. Missing keys \
-            have their defaults, or with `like: \"worker-1\"` the values of that node; of a saved worker, also its static pods.",
+        summary: "Adds a machine to the cluster now. Its kubelet starts and registers the node. The map has the same \
+            keys as an entry of `nodes` in [`cluster`](#cluster), such as `name`, `cpu`, `memory`, `pods`, `labels`, \
+            `taints`, `images` and `resources`.\n\n\
+            Keys that you leave out have their default values. With `like: \"worker-1\"`, they have the values of that \
+            node instead. If that node is a worker of a saved cluster, the new node also gets its static pods.",
         example: "add_node(#{ name: \"worker-4\", cpu: \"8\", labels: #{ disk: \"ssd\" } });\nrun_for(\"5s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -105,10 +115,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "disk",
         group: Group::Faults,
         signatures: &["disk(member, fsync)", "disk(member, #{ … })"],
-        summary: "Changes the disk of an etcd member (`etcd-0`, or a list of them) from now on. `fsync` is the \
-            median duration of an fsync; its spread stays as in the profile, and commits of the database slow \
-            down in proportion. `bandwidth` is the number of bytes written per second, such as `\"20M\"`. \
-            Missing keys are as in the profile.",
+        summary: "Changes the speed of the disk of an etcd member, such as `etcd-0`, or of each member of a list. \
+            `fsync` is the median duration of an fsync. The variation around that median stays as in the cluster's \
+            latency profile, and database commits slow down in proportion. `bandwidth` is the number of bytes that the \
+            disk writes per second, such as `\"20M\"`. A key that you leave out has the value of the profile.",
         example: "let slow = disk(\"etcd-0\", \"45ms\");\n\
             run_for(\"10s\");\n\
             slow.end();\n\
@@ -121,10 +131,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "partition",
         group: Group::Faults,
         signatures: &["partition(these, those)"],
-        summary: "Cuts every link between `these` and `those`, in both directions; each is a \
-            [name](#processes-and-machines) or a list of names. Messages sent in the meantime arrive when the link \
-            works again, as with TCP, except between etcd members. If one side is [pods](#targets), the \
-            other is pods, nodes, `\"*\"` for everything, or `\"dns\"` for their lookups; their probes still work.",
+        summary: "Cuts every network link between `these` and `those`, in both directions. Each side is the [name of a \
+            process or machine](#processes-and-machines), or a list of names. Messages that are sent during the \
+            partition arrive when the link works again, as with TCP. Messages between etcd members are the exception: \
+            they are lost.\n\n\
+            If one side is [pods](#targets), the other side must be pods, nodes, `\"*\"` for everything, or `\"dns\"` \
+            for the pods' DNS lookups. The probes of these pods still work.",
         example: "let fault = partition(\"etcd-0\", [\"etcd-1\", \"etcd-2\"]);\nrun_for(\"10s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -134,8 +146,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "cut",
         group: Group::Faults,
         signatures: &["cut(from, to)"],
-        summary: "Cuts the links from `from` to `to`, in this direction only. Names are as for `partition`. \
-            For pods it is the same as `partition`, because a connection needs both directions.",
+        summary: "Cuts the network links from `from` to `to`, in this direction only. Name the two sides as for \
+            [`partition`](#partition). For pods, `cut` has the same effect as `partition`, because a connection needs \
+            both directions.",
         example: "cut(\"worker-1\", \"kube-apiserver\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -145,9 +158,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "packet_loss",
         group: Group::Faults,
         signatures: &["packet_loss(these, those, share)"],
-        summary: "Loses a share (0 to less than 1) of the packets between `these` and `those`, in both \
-            directions. A lost packet is sent again after 200 ms, 400 ms and so on, as with TCP, at most 45 s \
-            later, and holds up everything behind it on the same stream.",
+        summary: "Drops a fraction of the packets between `these` and `those`, in both directions. `share` is at least \
+            0 and less than 1. As with TCP, a lost packet is sent again after 200 ms, then 400 ms and so on, at most \
+            45 s later. Everything that follows the packet on the same stream has to wait for it.",
         example: "packet_loss(\"etcd-0\", [\"etcd-1\", \"etcd-2\"], 0.1);",
         receiver: Receiver::Cluster,
         arity: 3..=3,
@@ -157,7 +170,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "slow_link",
         group: Group::Faults,
         signatures: &["slow_link(these, those, delay)"],
-        summary: "Adds this delay to everything sent between `these` and `those`, in each direction.",
+        summary: "Adds a delay to everything that is sent between `these` and `those`, in each direction. Name the two \
+            sides as for [`partition`](#partition).",
         example: "slow_link(\"worker-1\", \"kube-apiserver\", \"80ms\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
@@ -167,12 +181,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "slow_cpu",
         group: Group::Faults,
         signatures: &["slow_cpu(process, factor)"],
-        summary: "Makes the work of a process, or of each of a list, take `factor` times as long as in the profile. \
-            For an API server this concerns the steps of requests, so only clients connected to it have to wait. \
-            For any other process it concerns scheduling cycles, a controller's work before a request, container \
-            starts and so on. In addition, incoming messages are handled one after the other, with 0.1 ms × \
-            (factor - 1) for each: with tens of thousands of messages, a leader renews its lease so late that \
-            another replica takes over.",
+        summary: "Slows down a [process](#processes-and-machines), or each process of a list, so that its work takes \
+            `factor` times as long as in the cluster's latency profile. In an API server, the steps of each request \
+            take longer, so only the clients of that server have to wait. In other processes, this affects scheduling \
+            cycles, the work of a controller before it sends a request, container starts and so on.\n\n\
+            A slowed process also handles its incoming messages one at a time, and needs 0.1 ms × (factor - 1) for \
+            each. With tens of thousands of messages, a leader renews its lease so late that another replica takes \
+            over.",
         example: "slow_cpu(\"kube-apiserver\", 20);\nslow_cpu(\"kube-scheduler\", 10);",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -182,9 +197,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "full_disk",
         group: Group::Faults,
         signatures: &["full_disk(member)"],
-        summary: "Fills the disk of an etcd member, or of each of a list. The member does not notice at once: its \
-            log has space reserved up to the next 64 MB, and its database reuses free pages. When either must \
-            grow, the process exits, and exits again after each restart, until the fault ends.",
+        summary: "Fills the disk of an etcd member, or of each member of a list. The member does not notice \
+            immediately, because its write-ahead log has reserved space up to the next 64 MB, and its database reuses \
+            free pages. When the log or the database has to grow, the process exits. It exits again after each \
+            restart, until the fault ends.",
         example: "full_disk(\"etcd-0\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -194,12 +210,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "clock_skew",
         group: Group::Faults,
         signatures: &["clock_skew(process, offset)"],
-        summary: "Sets the clock of a process, or of each of a list, wrong: `\"+90s\"` is fast, `\"-5m\"` slow. The \
-            clock affects the times that the process writes (creationTimestamp by the API server, renewTime of \
-            leases, conditions), and its comparisons with times in objects (schedules of CronJobs, deadlines and \
-            TTLs of Jobs, minReadySeconds, the start of pods for the autoscaler). It does not affect durations: as \
-            with Go's monotonic clock, timers, back-offs, grace periods and leader election work as usual. etcd \
-            does not use the wall clock.",
+        summary: "Shifts the clock of a [process](#processes-and-machines), or of each process of a list. `\"+90s\"` \
+            sets the clock ahead, and `\"-5m\"` sets it back. The wrong clock affects two things:\n\n\
+            * The timestamps that the process writes, such as `creationTimestamp` (by the API server), the `renewTime` \
+            of Leases, and the times of conditions.\n\
+            * Comparisons of the current time with times in objects, such as the schedules of CronJobs, the deadlines \
+            and TTLs of Jobs, `minReadySeconds`, and the start times of pods that the autoscaler reads.\n\n\
+            Durations are not affected, as with Go's monotonic clock: timers, back-offs, grace periods and leader \
+            election work as usual. etcd does not use the wall clock.",
         example: "clock_skew(\"kubelet/worker-1\", \"+90s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -209,8 +227,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "watch_delay",
         group: Group::Faults,
         signatures: &["watch_delay(client, delay)"],
-        summary: "Delays all watch events of a client: its view of the cluster is correct, but old. Clients are \
-            `kube-scheduler`, `kube-controller-manager` and kubelets; their requests and replies are not delayed.",
+        summary: "Delays all watch events that a client of the API server receives, so that its view of the cluster is \
+            correct but out of date. The client is `kube-scheduler`, `kube-controller-manager` or a kubelet. Its \
+            requests and their responses are not delayed.",
         example: "watch_delay(\"kube-scheduler\", \"2s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -220,10 +239,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "watch_drop",
         group: Group::Faults,
         signatures: &["watch_drop(client, when)", "watch_drop(client, when, how)"],
-        summary: "Breaks the watches of a client repeatedly: all of them at an interval (`\"30s\"`), or each with \
-            a probability per delivery (`0.01`), which is then lost. `how` is `\"break\"`, after which the \
-            client continues from its last revision, or `\"expire\"`: the watch ends with 410 `too old resource \
-            version`, and the client lists everything again.",
+        summary: "Repeatedly breaks the watches of a client of the API server. If `when` is a duration such as \
+            `\"30s\"`, all watches of the client break at that interval. If `when` is a probability such as `0.01`, \
+            each delivery of events breaks its watch with that probability, and the delivery is lost. `how` sets what \
+            happens next:\n\n\
+            * With `\"break\"`, the client resumes the watch from the last revision that it has seen.\n\
+            * With `\"expire\"`, the watch ends with 410 `too old resource version`, and the client lists all objects \
+            again.",
         example: "watch_drop(\"kube-controller-manager\", \"30s\");\n\
             watch_drop(\"kubelet/worker-1\", 0.05, \"expire\");",
         receiver: Receiver::Cluster,
@@ -234,9 +256,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "heal",
         group: Group::Faults,
         signatures: &["heal()"],
-        summary: "Restores all links and registries, the disks of all etcd members, the CPUs, clocks and watches \
-            of all processes, and the resources of all nodes; this also ends such faults of `during` and \
-            `chaos`. Processes that are down or hang stay as they are.",
+        summary: "Ends all faults of these kinds, including faults that `during` or `chaos` started:\n\n\
+            * Faults of network links and of registries.\n\
+            * Faults of the disks of etcd members.\n\
+            * Slow CPUs, wrong clocks, and delayed or broken watches.\n\
+            * Resource pressure on nodes.\n\n\
+            `heal` does not restart processes that are down, and does not resume processes that hang.",
         example: "cut(\"worker-1\", \"kube-apiserver\");\ndisk(\"etcd-0\", \"45ms\");\nheal();",
         receiver: Receiver::Cluster,
         arity: 0..=0,

@@ -20,9 +20,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "fork",
         group: Group::Cluster,
         signatures: &["fork()"],
-        summary: "Copies the cluster as it is now, with everything that is under way, and returns the copy. Without \
-            further actions both have the same future. `other.run(…)` acts in the copy, and `differences(other)` \
-            compares the two.",
+        summary: "Copies the cluster as it is now, including all work in progress, and returns the copy. The cluster \
+            and the copy behave identically until you do something different in one of them. After `let other = \
+            fork()`, use `other.run(…)` to act in the copy, and `differences(other)` to compare the two.",
         example: "let other = fork();\n\
             other.run(|| { crash(\"node/worker-1\"); run_for(\"1m\"); print(get(\"node/worker-1\").ready); });\n\
             print(get(\"node/worker-1\").ready);",
@@ -34,8 +34,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "run",
         group: Group::Cluster,
         signatures: &["other.run(closure)"],
-        summary: "Calls a closure in which all functions concern the copy that `fork` returned, and returns the closure's \
-            result. Time passes only in the copy.",
+        summary: "Calls a closure and returns its result. Inside the closure, all functions act on `other`, a copy of \
+            the cluster that `fork` returned. Virtual time advances only in that copy.",
         example: "let other = fork();\nother.run(|| { kubectl(\"scale deployment/web --replicas=9\"); run_for(\"1m\"); });",
         receiver: Receiver::Value,
         arity: 2..=2,
@@ -45,19 +45,25 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "differences",
         group: Group::Cluster,
         signatures: &["differences(other)"],
-        summary: "Compares the cluster with a copy that `fork` returned. A copy in which no time has passed \
-            represents the cluster before the change. Returns a map:\n\n\
+        summary: "Compares the cluster with a copy that `fork` returned. To see the effect of a change, call `fork` \
+            before the change and do not run the copy: it then represents the cluster before the change. Returns a \
+            map:\n\n\
             | field | value |\n\
             |---|---|\n\
-            | `workloads` | a list, each with `workload`, `below_desired` and `without_any` in seconds since the \
-            fork, `moved`, `from`, `to` |\n\
-            | `pending` | pods without a node since the fork, and why |\n\
-            | `blocked` | pods that a drain could not evict, with their budget |\n\
-            | `settled_after` | seconds until all pods ran again; `()` if they do not |\n\
-            | `nodes` | the nodes |\n\
-            | `text` | all of this as tables |\n\
-            | `verdict` | the [verdict](verdicts.md) on the run since the first `fork`: `level`, \
-            `findings`, `accepted`, `coverage`, `is_covered` if that passes a gate, and all as `text` |",
+            | `workloads` | a list of the affected workloads. Each has its name (`workload`), the seconds since the \
+            fork with too few available pods (`below_desired`) and with none (`without_any`), the number of pods that \
+            `moved`, and the nodes that they moved `from` and `to` |\n\
+            | `pending` | the pods that have no node and were not already waiting at the fork, each with the \
+            scheduler's message |\n\
+            | `blocked` | the pods that a drain could not evict, each with the PodDisruptionBudget that prevents it |\n\
+            | `settled_after` | the seconds until all workloads had their pods again, or `()` if some pods are still \
+            missing |\n\
+            | `nodes` | the number of nodes that accept pods, `before` and `after` the change |\n\
+            | `text` | the fields above, formatted as tables |\n\
+            | `verdict` | the [verdict](verdicts.md) on everything that happened since the first `fork`. It has the \
+            `level` (such as `safe` or `outage`), the `findings`, the `accepted` findings, the `coverage` (what \
+            wavetank could evaluate), `is_covered` (whether that coverage is enough to pass `--fail-on`), and the \
+            whole verdict as `text` |",
         example: "let before = fork();\n\
             kubectl(\"delete pod -l app=web --wait=false\");\n\
             run_for(\"1m\");\n\

@@ -15,8 +15,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "settle",
         group: Group::Time,
         signatures: &["settle()"],
-        summary: "Lets ten minutes pass, and more as long as the [rollout](verdicts.md#rollouts) of a Deployment, \
-            StatefulSet or DaemonSet makes progress.",
+        summary: "Runs the simulation for ten minutes, and then for as long as the [rollout](verdicts.md#rollouts) of \
+            a Deployment, StatefulSet or DaemonSet is still making progress.",
         example: "kubectl(\"rollout restart deployment/web\");\nsettle();",
         receiver: Receiver::Cluster,
         arity: 0..=0,
@@ -26,9 +26,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "also_at_minimum",
         group: Group::Cluster,
         signatures: &["also_at_minimum(closure)"],
-        summary: "Calls a closure. If a HorizontalPodAutoscaler is above its minimum, it first calls it in a copy of \
-            the cluster in which all are held at their minimum. What is worse there for their workloads becomes part \
-            of the verdict of `differences`.",
+        summary: "Calls a closure, and also tests what the closure does when autoscaled workloads are at their \
+            smallest. If a HorizontalPodAutoscaler is above its `minReplicas`, wavetank first calls the closure in a \
+            copy of the cluster in which all HorizontalPodAutoscalers are held at their minimum. If their workloads do \
+            worse in that copy, the verdict that `differences` returns includes those problems.",
         example: "let before = fork();\n\
             also_at_minimum(|| { crash(\"node/worker-1\"); run_for(\"1m\"); });\n\
             print(differences(before).verdict.level);",
@@ -40,9 +41,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "try_templates",
         group: Group::Cluster,
         signatures: &["try_templates()"],
-        summary: "Starts pods from the [templates that take effect later](verdicts.md#templates-that-take-effect-later) \
-            and have changed since the first `fork`, each in a copy of the cluster. Whether they get ready becomes \
-            part of the verdict of `differences`.",
+        summary: "Tests [pod templates that would take effect only \
+            later](verdicts.md#templates-that-take-effect-later), such as the template of a CronJob. For each such \
+            template that has changed since the first `fork`, wavetank starts pods in a separate copy of the cluster. \
+            The verdict that `differences` returns then includes whether these pods became ready.",
         example: "let before = fork();\n\
             kubectl(\"create cronjob report --image=busybox --schedule=@yearly\");\n\
             try_templates();\n\
@@ -55,9 +57,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "not_judged",
         group: Group::Cluster,
         signatures: &["not_judged(map)"],
-        summary: "Adds an object that nothing here acts on to the [coverage](verdicts.md#coverage) of the verdict. \
-            After the first `fork`, it counts as part of the change. The map has `who` and `why`; optionally `add`, \
-            with what the reader can do, and `is_workload`.",
+        summary: "Declares that wavetank cannot evaluate an object, such as a custom resource whose operator is not \
+            simulated. The [coverage](verdicts.md#coverage) of the verdict then lists the object as not judged. If you \
+            call this function after the first `fork`, the object is treated as part of the change that is being \
+            tested.\n\n\
+            In the map, `who` names the object and `why` gives the reason. Two keys are optional: `add` tells the \
+            reader what to add so that the object can be evaluated, and `is_workload` says whether the object runs \
+            pods.",
         example: "not_judged(#{ who: #{ kind: \"Queue\", namespace: \"shop\", name: \"mail\" }, why: \"no operator\" });",
         receiver: Receiver::Cluster,
         arity: 1..=1,

@@ -20,14 +20,16 @@ const LOAD: Function = Function {
     name: "load",
     group: Group::Faults,
     signatures: &["load(#{ … })"],
-    summary: "Starts a client that writes ConfigMaps through the API server until `.end()`. It returns a handle:\n\n\
+    summary: "Puts write load on the API server and etcd: it starts a client that keeps writing ConfigMaps until you \
+        call `.end()` on the returned handle. The handle has these fields and one method:\n\n\
         | field or method | value |\n\
         |---|---|\n\
-        | `written`, `failed` | numbers of writes |\n\
-        | `first_failure` | seconds since the start of the script, or `()` |\n\
-        | `errors` | a map from the text of an error to its count |\n\
-        | `took(quantile)` | a method of the handle: the duration of writes at a quantile from 0.0 to 1.0, in \
-        seconds |",
+        | `written`, `failed` | the numbers of successful and failed writes |\n\
+        | `first_failure` | the time of the first failed write, in seconds since the start of the script, or `()` if \
+        none has failed |\n\
+        | `errors` | a map from each error message to the number of times that it occurred |\n\
+        | `took(quantile)` | the duration of the writes at a quantile from 0.0 to 1.0, in seconds. For example, \
+        `took(0.5)` is the median |",
     example: "let noise = load(#{ rate: 20, size: \"256Ki\", objects: 50 });\n\
         run_for(\"5s\");\n\
         noise.end();\n\
@@ -41,16 +43,19 @@ const DEMAND: Function = Function {
     name: "demand",
     group: Group::Faults,
     signatures: &["demand(target, cpu)", "demand(target, #{ … })"],
-    summary: "Sets the CPU and memory use of the pods of a [target](#targets) from now on: `\"deployment/web\"`, \
-        another controller, or a single `\"pod/web-0\"`. The demand of a pod overrides that of its controller. A pod \
-        gets no more CPU than its limit and its node allow, and its `traffic` is slower by what it lacks; above its \
-        memory limit it is killed. The kubelets sample the usage every 10 to 20 s, and the metrics server \
-        queries them every 15 s, so an autoscaler sees a change up to a minute late, and as an average.\n\n\
-        Labels, a Service or `\"1 of …\"` give the demand to each pod that they select now. Within `during` the demand \
-        is a fault: it adds its amounts at once to the present level of the pods' demand.\n\n\
-        Each amount is a quantity, a table of points `[time since the call, quantity]`, or a \
-        [CSV file or Prometheus query result](load-files.md) such as `\"cpu.csv\"` or `#{ file: \"cpu.csv\", column: \
-        \"web\" }`. After the last point its value stays.",
+    summary: "Sets how much CPU and memory the pods of a [target](#targets) use from now on. The target is a workload \
+        such as `\"deployment/web\"`, or a single pod such as `\"pod/web-0\"`. The demand of a single pod overrides \
+        the demand of its workload. If the target is a label selector, a Service or `\"1 of …\"`, each pod that it \
+        selects now gets the demand.\n\n\
+        A pod gets no more CPU than its limit and its node allow. If it gets less than it needs, it answers the \
+        requests of `traffic` correspondingly more slowly. A pod that exceeds its memory limit is killed. The kubelets \
+        sample the usage every 10 to 20 s, and the metrics server queries them every 15 s. An autoscaler therefore \
+        sees a change up to a minute late, and only as an average.\n\n\
+        Each amount is a quantity such as `\"300m\"`, a list of points `[time since the call, quantity]`, or a [CSV \
+        file or Prometheus query result](load-files.md) such as `\"cpu.csv\"` or `#{ file: \"cpu.csv\", column: \
+        \"web\" }`. After the last point, the amount keeps that point's value.\n\n\
+        Inside [`during`](#during), `demand` is a temporary fault: its amounts are added at once to the demand that \
+        the pods have at that moment.",
     example: "demand(\"deployment/web\", \"300m\");\ndemand(\"deployment/web\", #{ cpu: [[\"0s\", \"200m\"], [\"2m\", \"1500m\"], [\"4m\", \"200m\"]], repeat: \"4m\" });",
     receiver: Receiver::Cluster,
     arity: 2..=2,
@@ -61,11 +66,13 @@ const EXTERNAL_METRIC: Function = Function {
     name: "external_metric",
     group: Group::Faults,
     signatures: &["external_metric(name, value)", "external_metric(name, #{ … })"],
-    summary: "Sets a metric that HorizontalPodAutoscalers of the type `External` read from now on, as from KEDA or \
-        another adapter. The value is a number, a table or a [file](load-files.md), as for `demand`.\n\n\
-        The name alone answers every autoscaler that reads this metric. `\"queue_depth -n shop\"` answers only in one \
-        namespace, and `\"queue_depth -l queue=orders\"` sets a series with labels: an autoscaler reads the sum of \
-        the series that its selector matches, and the one without labels if it matches none.",
+    summary: "Sets the value that HorizontalPodAutoscalers read for a metric of the type `External` from now on, as if \
+        KEDA or another adapter provided it. The value is a number, a list of points or a [file](load-files.md), as \
+        for [`demand`](#demand).\n\n\
+        With a plain name, the value applies to every autoscaler that reads the metric. `\"queue_depth -n shop\"` sets \
+        it only for one namespace. `\"queue_depth -l queue=orders\"` sets a series with labels. An autoscaler reads \
+        the sum of all series that its selector matches. If the selector matches no series, the autoscaler reads the \
+        series without labels.",
     example: "external_metric(\"queue_depth\", 120);\n\
         external_metric(\"queue_depth -l queue=orders\", [[\"0s\", 10], [\"5m\", 300]]);",
     receiver: Receiver::Cluster,
@@ -77,9 +84,10 @@ const CUSTOM_METRIC: Function = Function {
     name: "custom_metric",
     group: Group::Faults,
     signatures: &["custom_metric(target, name, value)", "custom_metric(target, name, #{ … })"],
-    summary: "Sets a metric of a [target](#targets) that HorizontalPodAutoscalers read from now on. For the type \
-        `Object` the target is the described object. For the type `Pods` it is the workload that is scaled, and the \
-        value is the total that its ready pods share equally. Labels and values are as for `external_metric`.",
+    summary: "Sets the value that HorizontalPodAutoscalers read for a custom metric of a [target](#targets) from now \
+        on. For a metric of the type `Object`, the target is the autoscaler's `describedObject`. For the type `Pods`, \
+        the target is the workload that is scaled, and the value is a total, which is divided equally among the \
+        workload's ready pods. Write labels and values as for [`external_metric`](#external_metric).",
     example: "custom_metric(\"deployment/web\", \"requests_per_second\", 300);",
     receiver: Receiver::Cluster,
     arity: 3..=3,

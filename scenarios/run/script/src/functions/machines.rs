@@ -15,10 +15,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "registry_down",
         group: Group::Faults,
         signatures: &["registry_down()", "registry_down(what)", "registry_down(what, how)"],
-        summary: "Makes registries unreachable until the fault ends: all of them, that of a host (`\"docker.io\"`), \
-            or for one image (`\"nginx:1.25\"`). `how` is `\"timeout\"` (default: a pull fails after 30 s with \
-            `i/o timeout`) or `\"refused\"` (at once, with `connection refused`). Images that are already on a \
-            node still start, unless their `imagePullPolicy` is `Always`.",
+        summary: "Makes image registries unreachable until the fault ends. `what` limits the fault to one registry \
+            (`\"docker.io\"`) or one image (`\"nginx:1.25\"`). Without it, all registries are affected.\n\n\
+            `how` sets how pulls fail. With `\"timeout\"`, the default, a pull fails after 30 s with `i/o timeout`. \
+            With `\"refused\"`, it fails immediately with `connection refused`. A container whose image is already on \
+            the node still starts, unless its `imagePullPolicy` is `Always`.",
         example: "let fault = registry_down();\n\
             run_for(\"1m\");\n\
             fault.end();\n\
@@ -31,9 +32,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "registry_slow",
         group: Group::Faults,
         signatures: &["registry_slow(speed)", "registry_slow(what, speed)"],
-        summary: "Limits the speed at which registries send each image. `what` is as for `registry_down`. Without \
-            this, the duration of a pull follows from `bandwidth` and `pull` of the cluster's `kubelet`, and \
-            from the cluster's `image_sizes`.",
+        summary: "Limits the speed at which registries send each image. `what` limits the fault to one registry or one \
+            image, as for [`registry_down`](#registry_down). Without this fault, the duration of a pull depends on the \
+            cluster's `image_sizes`, and on `bandwidth` and `pull` in its `kubelet` option.",
         example: "registry_slow(\"500 kB/s\");\nregistry_slow(\"ghcr.io\", \"5 MB/s\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
@@ -43,8 +44,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "registry_limited",
         group: Group::Faults,
         signatures: &["registry_limited(pulls)", "registry_limited(what, pulls)"],
-        summary: "Limits registries to this many pulls a minute, for all nodes together; further pulls get `429 \
-            Too Many Requests`. `what` is as for `registry_down`.",
+        summary: "Limits registries to the given number of pulls per minute, for all nodes together. Further pulls get \
+            `429 Too Many Requests`. `what` limits the fault to one registry or one image, as for \
+            [`registry_down`](#registry_down).",
         example: "registry_limited(\"docker.io\", 10);",
         receiver: Receiver::Cluster,
         arity: 1..=2,
@@ -54,7 +56,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "registry_lacks",
         group: Group::Faults,
         signatures: &["registry_lacks(image)"],
-        summary: "Makes the registry answer `not found` for an image.",
+        summary: "Makes the registry answer `not found` when a node pulls this image.",
         example: "registry_lacks(\"nginx:9.9\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -64,8 +66,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "registry_up",
         group: Group::Faults,
         signatures: &["registry_up()", "registry_up(what)"],
-        summary: "Ends `registry_down`, `registry_slow`, `registry_limited` and `registry_lacks`, for all \
-            registries or for the same `what`. `heal` does so as well.",
+        summary: "Ends the faults of `registry_down`, `registry_slow`, `registry_limited` and `registry_lacks`. \
+            Without an argument, it ends them for all registries. With `what`, it ends the faults that were started \
+            with the same `what`. `heal` also ends these faults.",
         example: "registry_down(\"docker.io\");\nregistry_up(\"docker.io\");",
         receiver: Receiver::Cluster,
         arity: 0..=1,
@@ -75,14 +78,18 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "node_pressure",
         group: Group::Faults,
         signatures: &["node_pressure(node, #{ … })"],
-        summary: "Limits the resources that a node, or each of a list, has left: sizes or percentages, for `pids` a \
-            number or percentage. From then on the usage of its pods (and, on a disk, of images) is counted: a \
-            container uses the memory given in its pod's annotation `wavetank.dev/memory`, or else what it \
-            requests. Pods with this annotation can put a node under pressure without this function.\n\n\
-            The kubelet checks every 10 s; below a threshold it reports pressure, deletes unused images if the \
-            disk is short, and evicts pods, one at a time. The thresholds are the kubelet's defaults (100Mi; 10 % \
-            of nodefs, 15 % of imagefs; none for pids) or `eviction_hard` and `eviction_soft` of the cluster's \
-            `kubelet`. After the fault has ended, the node still reports pressure for five minutes.",
+        summary: "Limits the free memory, disk space or process IDs of a node, or of each node of a list. Give each \
+            amount as a size or a percentage, and `pids` as a number or a percentage.\n\n\
+            From then on, wavetank tracks how much the node's pods use, and how much disk space its images use. A \
+            container uses the memory that its pod's annotation `wavetank.dev/memory` gives, or else the memory that \
+            it requests. Pods with this annotation can put a node under pressure even if you do not call this \
+            function.\n\n\
+            The kubelet checks the free resources every 10 s. If one is below its threshold, the kubelet reports \
+            pressure, deletes unused images if disk space is low, and evicts pods one at a time. After the fault has \
+            ended, the node still reports pressure for five minutes.\n\n\
+            The default thresholds are those of a real kubelet: 100Mi of memory, 10 % of nodefs, 15 % of imagefs, and \
+            none for process IDs. To change them, set `eviction_hard` or `eviction_soft` in the cluster's `kubelet` \
+            option.",
         example: "node_pressure(\"worker-1\", #{ memory_available: \"50Mi\" });\nnode_pressure(\"worker-2\", #{ nodefs_available: \"5%\" });",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -92,8 +99,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "node_relief",
         group: Group::Faults,
         signatures: &["node_relief(node)"],
-        summary: "Ends `node_pressure` on a node, or on each of a list. The node still reports pressure for five \
-            minutes (`eviction_pressure_transition_period`).",
+        summary: "Ends `node_pressure` on a node, or on each node of a list. The node still reports pressure for five \
+            minutes, which is the kubelet's `eviction_pressure_transition_period`.",
         example: "node_pressure(\"worker-1\", #{ pids: \"2%\" });\nnode_relief(\"worker-1\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -103,9 +110,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "pod_network_down",
         group: Group::Faults,
         signatures: &["pod_network_down(node)"],
-        summary: "Takes the pod network from a node, a zone, `\"all nodes\"` or each of a list, until the fault ends: \
-            no packet passes between its pods and other nodes. The kubelet stays well, so the node and its pods stay \
-            ready, and Services go on sending to them. See [Networking](network.md).",
+        summary: "Breaks the pod network of a node until the fault ends, so that no packets pass between the node's \
+            pods and other nodes. You can also name a zone, `\"all nodes\"`, or a list. The kubelet stays healthy, so \
+            the node and its pods stay ready, and Services keep sending requests to these pods. See \
+            [Networking](network.md).",
         example: "let fault = pod_network_down(\"worker-1\");\nrun_for(\"1m\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -115,9 +123,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "shutdown",
         group: Group::Faults,
         signatures: &["shutdown(node)"],
-        summary: "Shuts down a machine, or each of a list; when the fault ends, it boots as soon as it is off. If \
-            the cluster's `kubelet` has a `shutdown_grace_period`, the kubelet reports the node as not ready and \
-            stops its pods, critical ones last; otherwise the machine is off at once, as after `crash`.",
+        summary: "Shuts down a machine, or each machine of a list. If the cluster's `kubelet` option has a \
+            `shutdown_grace_period`, the kubelet first reports the node as not ready and stops its pods, the critical \
+            pods last. Otherwise the machine is off immediately, as after `crash`. The machine boots again when the \
+            fault has ended and the shutdown is complete.",
         example: "let fault = shutdown(\"node/worker-1\");\nrun_for(\"1m\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -127,9 +136,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "static_pod",
         group: Group::Faults,
         signatures: &["static_pod(node, manifest)"],
-        summary: "Puts a pod's manifest (YAML text or a map) into `/etc/kubernetes/manifests` of a node, under \
-            the pod's name. The kubelet runs the pod even without the API server, and shows it there as a mirror \
-            pod NAME-NODE, which is created again if it is deleted. A manifest of the same name replaces it.",
+        summary: "Puts a pod manifest (a YAML string or a map) into `/etc/kubernetes/manifests` on a node. The file is \
+            named after the pod, and replaces an existing manifest of the same name. The kubelet runs the pod even if \
+            the API server is unavailable. It also creates a mirror pod named `NAME-NODE` in the API, and creates that \
+            mirror pod again if you delete it.",
         example: "static_pod(\"worker-1\", `\n    apiVersion: v1\n    kind: Pod\n    metadata: { name: agent, namespace: kube-system }\n    \
             spec: { containers: [{ name: agent, image: \"agent:1.0\" }] }\n`);",
         receiver: Receiver::Cluster,
@@ -140,9 +150,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "remove_static_pod",
         group: Group::Faults,
         signatures: &["remove_static_pod(node, name)"],
-        summary: "Moves a manifest out of `/etc/kubernetes/manifests`: one that `static_pod` has added or, in a \
-            cluster with `like`, one of the control plane (`etcd`, `kube-apiserver`, `kube-controller-manager`, \
-            `kube-scheduler`). The kubelet stops the pod, and with it the component, until the fault ends.",
+        summary: "Moves a manifest out of `/etc/kubernetes/manifests` on a node, until the fault ends. The kubelet \
+            then stops the pod. `name` is a pod that you added with `static_pod`. If the cluster was created with \
+            `like`, it can also be `etcd`, `kube-apiserver`, `kube-controller-manager` or `kube-scheduler`, which \
+            stops that component of the control plane.",
         example: "cluster(#{ like: \"kind\" });\n\
             let fault = remove_static_pod(\"kind-control-plane\", \"kube-scheduler\");\n\
             run_for(\"10s\");\n\
@@ -155,7 +166,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "restore_static_pod",
         group: Group::Faults,
         signatures: &["restore_static_pod(node, name)"],
-        summary: "Moves a manifest back that `remove_static_pod` has moved away; the kubelet starts a new pod.",
+        summary: "Puts back a manifest that `remove_static_pod` has moved away. The kubelet then starts a new pod from \
+            it.",
         example: "cluster(#{ like: \"kind\" });\n\
             remove_static_pod(\"kind-control-plane\", \"kube-scheduler\");\n\
             restore_static_pod(\"kind-control-plane\", \"kube-scheduler\");",

@@ -15,11 +15,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "measure",
         group: Group::Objects,
         signatures: &["measure(name, value)", "measure(name, value, unit)"],
-        summary: "Records a figure of this run: a number, a duration such as `now()` (counted in seconds), `true` or \
-            `false`. `wavetank sweep` collects it over many seeds and settings. The unit is a text such as \
-            `\"%\"`, or a map: `#{ unit: \"%\", better: \"higher\" }` says that high values are good; without it \
-            low numbers and `true` are. Recorded several times, the figure is a line over time, also in the \
-            run's chart, and its last value counts for the run.",
+        summary: "Records a metric of this run. The value is a number, `true`, `false`, or a duration such as `now()`, \
+            which is recorded in seconds. `wavetank sweep` collects the metric from runs with many seeds and \
+            settings.\n\n\
+            `unit` is a string such as `\"%\"`, or a map such as `#{ unit: \"%\", better: \"higher\" }`, which also \
+            says that high values are better. By default, low numbers and `true` are better. If you record the same \
+            metric several times, it becomes a time series, which the run's chart shows as a line. Its last value is \
+            the result of the run.",
         example: "measure(\"ready pods\", pods().filter(|p| p.ready).len(), #{ better: \"higher\" });",
         receiver: Receiver::Cluster,
         arity: 0..=3,
@@ -30,17 +32,19 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Objects,
         signatures: &["placement()"],
         summary: "Measures how the pods are distributed over the nodes now, and how long they waited for a node. \
-            `wavetank compare` shows the same figures side by side. Returns a map:\n\n\
+            `wavetank compare` shows the same metrics side by side. Returns a map:\n\n\
             | field | value |\n\
             |---|---|\n\
-            | `pods`, `pending` | pods with and without a node |\n\
-            | `nodes`, `used_nodes` | all nodes, and those with pods |\n\
-            | `node_deviation`, `node_skew`, `zone_skew` | how unevenly the pods are spread over nodes and zones; \
-            `zone_skew` is `()` with fewer than two zones |\n\
-            | `cpu_used`, `memory_used` | mean over the used nodes, in percent |\n\
-            | `cpu_stranded`, `memory_stranded` | percentage of the free capacity that no pod with the largest \
-            requests could use |\n\
-            | `wait_p50`, `wait_p95`, `wait_p99` | seconds from creation to binding; `()` if no pod was bound |",
+            | `pods`, `pending` | the numbers of pods with a node and without one |\n\
+            | `nodes`, `used_nodes` | the number of all nodes, and the number of nodes that have pods |\n\
+            | `node_deviation` | the standard deviation of the number of pods per node |\n\
+            | `node_skew`, `zone_skew` | the difference between the highest and the lowest number of pods per node, \
+            and per zone. `zone_skew` is `()` if there are fewer than two zones |\n\
+            | `cpu_used`, `memory_used` | the mean utilization of the nodes that have pods, in percent |\n\
+            | `cpu_stranded`, `memory_stranded` | the percentage of the free capacity that is too fragmented for a pod \
+            with the largest requests to use |\n\
+            | `wait_p50`, `wait_p95`, `wait_p99` | percentiles of the time from a pod's creation until it was bound to \
+            a node, in seconds. They are `()` if no pod was bound |",
         example: "let spread = placement();\nprint(`${spread.pods} pods on ${spread.used_nodes} nodes`);",
         receiver: Receiver::Cluster,
         arity: 0..=0,

@@ -13,33 +13,39 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "metrics",
     group: Group::Etcd,
     signatures: &["metrics(\"etcd\")", "metrics(\"etcd\", window)", "metrics(\"apiserver\", window)"],
-    summary: "Returns the metrics of the etcd members or of the API servers; it prints nothing. For `\"etcd\"` it is \
-        a map with an entry for each member, `etcd-0`, `etcd-1` …. A member that is down has only `up` and `name`.\n\n\
+    summary: "Returns the metrics of the etcd members or of the API servers, and prints nothing. `metrics(\"etcd\")` \
+        returns a map with one entry for each member: `etcd-0`, `etcd-1` and so on. The entry of a member that is down \
+        has only the fields `up` and `name`.\n\n\
         | field of a member | value |\n\
         |---|---|\n\
-        | `name` | its name |\n\
-        | `up`, `leader`, `has_leader`, `learner` | `true` or `false` |\n\
-        | `db_size`, `db_size_in_use`, `quota`, `wal_bytes` | bytes |\n\
-        | `keys`, `revision`, `compact_revision`, `watchers`, `proposals_pending` | current values |\n\
-        | `leader_changes`, `proposals_applied`, `proposals_committed`, `proposals_failed` | counters of Raft |\n\
+        | `name` | the member's name |\n\
+        | `up`, `leader`, `has_leader`, `learner` | whether the member is running, is the leader, knows a leader, and \
+        is a learner |\n\
+        | `db_size`, `db_size_in_use`, `quota`, `wal_bytes` | sizes in bytes |\n\
+        | `keys`, `revision`, `compact_revision`, `watchers`, `proposals_pending` | the current values of these gauges \
+        |\n\
+        | `leader_changes`, `proposals_applied`, `proposals_committed`, `proposals_failed` | Raft counters |\n\
         | `slow_applies`, `slow_reads`, `failed_reads`, `late_heartbeats` | counters of delays and failures |\n\
-        | `puts`, `deletes`, `ranges`, `txns`, `events`, `leases_granted`, `leases_revoked` | counters of \
-        operations |\n\
-        | `alarms` | a list of names |\n\
-        | `fsync`, `commit`, `apply`, `defrag` | histograms: `count`, and `sum`, `p50`, `p90`, `p99` in seconds |\n\n\
-        Quantiles are estimated from the buckets, as in Prometheus, and are `()` without observations. With a \
-        window such as `\"1m\"`, `fsync` and `commit` cover only that time, with finer quantiles. `\"apiserver\"` \
-        covers all API servers together within the window:\n\n\
+        | `puts`, `deletes`, `ranges`, `txns`, `events`, `leases_granted`, `leases_revoked` | counters of operations \
+        |\n\
+        | `alarms` | a list with the names of the active alarms |\n\
+        | `fsync`, `commit`, `apply`, `defrag` | histograms of durations. Each has a `count`, and `sum`, `p50`, `p90` \
+        and `p99` in seconds |\n\n\
+        Quantiles are estimated from the histogram's buckets, as in Prometheus. They are `()` if the histogram is \
+        empty. If you give a `window` such as `\"1m\"`, `fsync` and `commit` cover only that much of the recent past, \
+        and their quantiles are more precise.\n\n\
+        `metrics(\"apiserver\", window)` returns one map for all API servers together, for the time within the \
+        window:\n\n\
         | field | value |\n\
         |---|---|\n\
-        | `reads`, `writes` | each with `count`, `p50`, `p90`, `p99` |\n\
-        | `watches` | number of watches opened |\n\
-        | `errors` | number of responses with status 429, or 500 and higher |\n\
-        | `rejected` | number of those that got 429 for lack of seats |\n\
-        | `waiting` | maximum number of requests that waited for seats |\n\
-        | `cpu` | mean number of busy cores |\n\
-        | `memory` | maximum of the fullest server, in bytes |\n\
-        | `out_of_memory` | how often a server was killed for lack of memory |",
+        | `reads`, `writes` | the number of such requests (`count`) and their latencies (`p50`, `p90`, `p99`) |\n\
+        | `watches` | the number of watches that were opened |\n\
+        | `errors` | the number of responses with status 429, or with 500 and higher |\n\
+        | `rejected` | the number of requests that got 429 because API Priority and Fairness had no free seats |\n\
+        | `waiting` | the highest number of requests that were waiting for seats |\n\
+        | `cpu` | the mean number of busy cores |\n\
+        | `memory` | the peak memory use of the server that used the most, in bytes |\n\
+        | `out_of_memory` | how often a server was killed because it ran out of memory |",
     example: "expect(metrics(\"etcd\").values().all(|member| member.fsync.p99 < 0.1), \"the disks are fast enough\");",
     receiver: Receiver::Cluster,
     arity: 1..=2,

@@ -18,8 +18,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "pods",
         group: Group::Objects,
         signatures: &["pods()", "pods(namespace)", "pods(target)"],
-        summary: "The pods of the namespace `default`, or of the given one; `\"*\"` means all namespaces. A \
-            [target](#targets) such as `\"deployment/web\"` or `\"app=web\"` gives its pods.",
+        summary: "Returns the pods of a namespace (by default `default`), or of all namespaces with `\"*\"`. With a \
+            [target](#targets) such as `\"deployment/web\"` or `\"app=web\"`, it returns the pods of that target.",
         example: "let ready = pods().filter(|p| p.ready);\nlet system = pods(\"kube-system\");",
         receiver: Receiver::Cluster,
         arity: 0..=1,
@@ -29,7 +29,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "nodes",
         group: Group::Objects,
         signatures: &["nodes()"],
-        summary: "All nodes.",
+        summary: "Returns all nodes of the cluster.",
         example: "expect(nodes().filter(|n| n.ready).len() == 3, \"all three nodes are ready\");",
         receiver: Receiver::Cluster,
         arity: 0..=0,
@@ -39,8 +39,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "list",
         group: Group::Objects,
         signatures: &["list(kind)", "list(kind, namespace)"],
-        summary: "The objects of a kind, by any name that kubectl accepts: `\"deployments\"`, `\"rs\"`, `\"events -n \
-            shop\"`, `\"pods -A\"`. The namespace is `default` if it is not given; `\"*\"` means all.",
+        summary: "Returns the objects of one kind. You can name the kind in any way that kubectl accepts, such as \
+            `\"deployments\"`, `\"rs\"`, `\"events -n shop\"` or `\"pods -A\"`. The namespace is `default` unless you \
+            give another, and `\"*\"` means all namespaces.",
         example: "for service in list(\"services\") { print(service.name); }",
         receiver: Receiver::Cluster,
         arity: 1..=2,
@@ -50,7 +51,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "get",
         group: Group::Objects,
         signatures: &["get(\"KIND/NAME\")", "get(kind, name)"],
-        summary: "One object, or `()` if it does not exist. `\"KIND/NAME\"` is a [target](#targets).",
+        summary: "Returns one object, or `()` if the object does not exist. `\"KIND/NAME\"` is a [target](#targets), \
+            so you can add `-n NAMESPACE`.",
         example: "let web = get(\"deployment/web\");\n\
             expect(web != (), \"the deployment exists\");\n\
             print(web.ready_replicas);",

@@ -19,17 +19,23 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "paths",
     group: Group::Objects,
     signatures: &["paths()"],
-    summary: "The [paths that requests take](requests.md#paths) now, as a list of maps. A path to DNS or to the API \
+    summary: "Returns the [paths that requests take](requests.md#paths) through the cluster now, as a list of maps. A \
+        path leads from a client, such as an Ingress or a pod, to a port of a Service. A path to DNS or to the API \
         server is listed only if it is broken.\n\n\
         | field | value |\n\
         |---|---|\n\
-        | `text` | the whole path in one line, with what breaks it or whom its NetworkPolicies admit |\n\
-        | `kind` | `route`, `outside`, `service` for any pod as the client, or `call` |\n\
-        | `service`, `port` | what `traffic` takes to send requests there; `()` if it cannot, as for a headless Service |\n\
-        | `is_served` | whether `traffic` can use it, its protocol is TCP, and its workloads are not all scaled to zero |\n\
-        | `name` | a short name of that port: `web:80`, or `web.shop:80` |\n\
-        | `share` | the part of a route's requests that this backend gets, in percent |\n\
-        | `broken` | the link at which requests fail, in words; `()` if they arrive |",
+        | `text` | a one-line description of the path. It also says what breaks the path, or which clients its \
+        NetworkPolicies allow |\n\
+        | `kind` | where the requests come from: `route` (a route such as an Ingress), `outside` (outside the \
+        cluster), `service` (any pod), or `call` (a workload that calls the Service) |\n\
+        | `service`, `port` | the Service and the port to pass to `traffic` to send requests along this path. Both are \
+        `()` if `traffic` cannot do that, as for a headless Service |\n\
+        | `is_served` | `true` if `traffic` can use the path, the protocol is TCP, and the workloads behind the \
+        Service are not all scaled to zero |\n\
+        | `name` | a short name for the Service and port, such as `web:80`, or `web.shop:80` in the namespace `shop` \
+        |\n\
+        | `share` | the percentage of a route's requests that this backend receives |\n\
+        | `broken` | a description of the step at which requests fail, or `()` if they arrive |",
     example: "for path in paths() { expect(path.broken == (), path.text); }",
     receiver: Receiver::Cluster,
     arity: 0..=0,

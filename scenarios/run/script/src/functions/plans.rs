@@ -16,12 +16,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "during",
         group: Group::Faults,
         signatures: &["during(from, to, fault)", "during(length, fault)"],
-        summary: "Breaks something for a limited time: the closure starts faults at `from`, and exactly these faults \
-            are undone at `to`. Both times count from the start of the script, as for `at`. With a length instead, \
-            it starts now and lasts that long. Faults end independently of each other: a link that two faults have \
-            cut works again when both have ended, and a killed process starts again when no fault keeps it down. \
-            `.end()` and the repairs by name end them earlier. `remove_static_pod` is not undone: use its \
-            handle.",
+        summary: "Injects faults for a limited time. At the time `from`, wavetank calls the closure, which starts the \
+            faults. At the time `to`, wavetank ends exactly those faults. Both times are measured from the start of \
+            the script, as for [`at`](#at). With a single `length` instead, the faults start now and last that \
+            long.\n\n\
+            Overlapping faults end independently. A link that two faults have cut works again when both have ended, \
+            and a killed process starts again when no fault keeps it down. To end the faults early, call `.end()` on \
+            the returned handle, or use a [repair function](#repairs-by-name) such as `heal`. `during` does not undo \
+            `remove_static_pod`: call `.end()` on the handle that `remove_static_pod` returns.",
         example: "during(\"30s\", \"50s\", || partition(\"worker-1\", \"kube-apiserver\"));\n\
             during(\"40s\", || { crash(\"etcd-0\"); slow_cpu(\"kube-scheduler\", 10); });\n\
             run_for(\"1m\");",
@@ -33,25 +35,28 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "chaos",
         group: Group::Faults,
         signatures: &["chaos(#{ … })"],
-        summary: "Starts random faults from now on. The times between failures and to repairs are exponentially \
-            distributed and depend on the run's seed. Each fault ends like one of `during`.\n\n\
+        summary: "Injects random faults from now on. The times between failures and the times until repair are \
+            exponentially distributed, and the run's seed determines them. Each fault ends independently of the \
+            others, as with [`during`](#during). In the keys below, replace `KIND` with a kind of fault from the \
+            second table, as in `node_mtbf`.\n\n\
             | key | meaning |\n\
             |---|---|\n\
-            | `KIND_mtbf` | mean time from a repair to the next failure of each instance |\n\
-            | `KIND_mttr` | mean time to its repair |\n\
-            | `to` | no fault starts after this time, counted from the start of the script (default: an hour from \
-            now) |\n\
-            | `seed` | another number gives other faults in the same run |\n\
-            | `disk_slow_fsync` | duration of an fsync in a fault of the kind `disk_slow` (default 100ms) |\n\n\
-            | kind | fault | default of `_mttr` |\n\
+            | `KIND_mtbf` | the mean time between failures: from the repair of one instance, such as one node, to its \
+            next failure |\n\
+            | `KIND_mttr` | the mean time from a failure to its repair |\n\
+            | `to` | the time after which no more faults start, measured from the start of the script (default: an \
+            hour from now) |\n\
+            | `seed` | a number that you can change to get different faults without changing the run's seed |\n\
+            | `disk_slow_fsync` | the duration of an fsync during a fault of the kind `disk_slow` (default 100ms) |\n\n\
+            | kind | what happens | default of `KIND_mttr` |\n\
             |---|---|---|\n\
             | `node` | a machine loses power | 10m |\n\
             | `zone` | all nodes of a zone lose power | 15m |\n\
             | `kubelet` | a kubelet is killed | 1m |\n\
-            | `etcd` | a member is killed | 1m |\n\
-            | `apiserver`, `scheduler`, `controller_manager` | a replica is killed | 30s |\n\
+            | `etcd` | an etcd member is killed | 1m |\n\
+            | `apiserver`, `scheduler`, `controller_manager` | one replica of that component is killed | 30s |\n\
             | `link` | a node is cut off from all API servers | 2m |\n\
-            | `disk_slow` | the disk of an etcd member is slow | 5m |",
+            | `disk_slow` | the disk of an etcd member becomes slow | 5m |",
         example: "chaos(#{ node_mtbf: \"10m\", node_mttr: \"1m\", scheduler_mtbf: \"10m\", to: \"5m\" });\n\
             run_until(\"8m\");",
         receiver: Receiver::Cluster,
@@ -62,22 +67,27 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "resilience",
         group: Group::Faults,
         signatures: &["resilience()"],
-        summary: "Reports what the faults so far have caused, as a map. It covers the time since the first fault; \
-            without a fault the lists are empty. Times are in seconds, and unknown values are `()`. A pod is \
-            available while it is Ready and its machine has power. Every run with a fault writes the report to \
-            `resilience.txt` and `.json`, and draws `resilience.svg` and `.png`.\n\n\
+        summary: "Returns a report on the effects of all faults so far. The report is a map with the lists `faults` \
+            and `workloads`, and covers the time since the first fault. If there was no fault, both lists are empty. \
+            Times are in seconds, and unknown values are `()`. A pod is considered available while it is Ready and its \
+            machine has power.\n\n\
+            Every run with a fault also writes this report to `resilience.txt` and `resilience.json`, and draws it as \
+            `resilience.svg` and `resilience.png`.\n\n\
             | list | field | value |\n\
             |---|---|---|\n\
-            | `faults` | `fault`, `began`, `ended` | its name and times |\n\
-            | `faults` | `detected_after`, `detected_by` | the first reaction: a node that is not ready, a pod \
-            marked unready, a new leader |\n\
-            | `faults` | `degraded`, `recovered_after` | its effect on workloads, and the time until all have \
-            their desired pods again |\n\
-            | `workloads` | `workload` | such as `deployment/web` |\n\
-            | `workloads` | `below_desired`, `without_any` | how long it had too few pods, and none |\n\
-            | `workloads` | `lowest_available`, `desired`, `available` | numbers of pods |\n\
-            | `workloads` | `pods_created`, `pods_evicted`, `restarts`, `requests`, `requests_lost` | counters |\n\n\
-            The field `text` has the same as tables.",
+            | `faults` | `fault`, `began`, `ended` | the name of the fault, and when it began and ended |\n\
+            | `faults` | `detected_after`, `detected_by` | how long the cluster took to react to the fault, and its \
+            first reaction: a node or a pod was marked as not ready, or a new leader was elected |\n\
+            | `faults` | `degraded`, `recovered_after` | whether a workload had too few pods during the fault, and the \
+            time from the start of the fault until all workloads had their desired pods again |\n\
+            | `workloads` | `workload` | the name of the workload, such as `deployment/web` |\n\
+            | `workloads` | `below_desired`, `without_any` | how long the workload had fewer available pods than \
+            desired, and how long it had none |\n\
+            | `workloads` | `lowest_available`, `desired`, `available` | the lowest number of available pods, and the \
+            numbers of desired and available pods at the end |\n\
+            | `workloads` | `pods_created`, `pods_evicted`, `restarts`, `requests`, `requests_lost` | the numbers of \
+            created pods, evicted pods, container restarts, requests and lost requests |\n\n\
+            The field `text` has the same report, formatted as tables.",
         example: "during(\"30s\", \"2m\", || crash(\"node/worker-1\"));\nrun_for(\"3m\");\nprint(resilience().text);",
         receiver: Receiver::Cluster,
         arity: 0..=0,

@@ -15,23 +15,25 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "health",
         group: Group::Faults,
         signatures: &["health(pods, probe, outcome)"],
-        summary: "Sets how the programs of some pods answer their probes until the fault ends, without writing \
-            anything to the API. `pods` is a [target](#targets): a pod's name, a workload (`\"deployment/web\"`) \
-            or labels (`\"app=web\"`); or a pod or a list that `pods()` has returned. A workload or labels include \
-            pods created later. The probe is `\"liveness\"`, `\"readiness\"`, `\"startup\"` or `\"all\"`.\n\n\
-            | outcome | the probe |\n\
+        summary: "Sets how some pods answer their probes, until the fault ends. Nothing is written to the API server. \
+            `probe` is `\"liveness\"`, `\"readiness\"`, `\"startup\"` or `\"all\"`.\n\n\
+            `pods` is a [target](#targets), such as a pod's name, a workload (`\"deployment/web\"`) or labels \
+            (`\"app=web\"`). It can also be a pod or a list of pods that `pods()` returned. A workload or labels also \
+            include the pods that are created later.\n\n\
+            | outcome | what happens to the probe |\n\
             |---|---|\n\
-            | `ok` | succeeds |\n\
-            | `500` | gets this HTTP status |\n\
-            | `refused`, `timeout` | gets no connection, or no answer |\n\
-            | `slow 3s` | gets its answer after that time |\n\
-            | `fail`, `fail TEXT` | fails as a command with that output |\n\
-            | `500, 30s: ok` | follows a schedule, with times from now |\n\
-            | `500 until restart` | follows the annotations again when the container has restarted, as after a \
-            deadlock |\n\n\
-            The annotations `wavetank.dev/health`, and `wavetank.dev/liveness`, `/readiness`, `/startup` for one \
-            kind of probe, each also with `.CONTAINER`, do the same for a pod; their times count from the \
-            container's start.",
+            | `ok` | it succeeds |\n\
+            | `500` | it gets this HTTP status |\n\
+            | `refused`, `timeout` | its connection is refused, or it gets no answer |\n\
+            | `slow 3s` | it gets its answer after that time |\n\
+            | `fail`, `fail TEXT` | it fails like a command, with `TEXT` as the output |\n\
+            | `500, 30s: ok` | the outcome changes over time: here it is 500 at first, and `ok` 30 s from now |\n\
+            | `500 until restart` | it gets 500 until the container restarts, as with a deadlock. After the restart, \
+            the pod's annotations apply again |\n\n\
+            You can also set the outcome with an annotation on the pod. `wavetank.dev/health` applies to all probes. \
+            `wavetank.dev/liveness`, `wavetank.dev/readiness` and `wavetank.dev/startup` each apply to one kind of \
+            probe. Append `.CONTAINER` to the annotation's name to apply it to one container. Times in an annotation \
+            are measured from the start of the container.",
         example: "let sick = health(\"deployment/web\", \"readiness\", \"500\");\n\
             run_for(\"1m\");\n\
             sick.end();\n\
@@ -44,9 +46,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "fail_requests",
         group: Group::Faults,
         signatures: &["fail_requests(pods, share)", "fail_requests(pods, share, status)"],
-        summary: "Makes [pods](#targets) answer a share (above 0, up to 1) of their requests with an HTTP status, by \
-            default 500, until the fault ends. This concerns `traffic`, `calls` and programs such as curl. The pods \
-            stay ready, because their probes do not change.",
+        summary: "Makes [pods](#targets) answer a fraction of their requests with an HTTP status (by default 500), \
+            until the fault ends. `share` is above 0 and at most 1. This affects requests from `traffic`, from \
+            `calls`, and from programs such as curl. Probes are not affected, so the pods stay ready.",
         example: "let users = traffic(\"service/web\", #{ rps: 50 });\n\
             during(\"10s\", || fail_requests(\"1 of deployment/web\", 0.5, 503));\n\
             run_for(\"10s\");\n\
@@ -59,11 +61,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "prints",
         group: Group::Faults,
         signatures: &["prints(pods, text)", "prints(pods, container, text)"],
-        summary: "Makes the programs of some pods, or of one container in each, print a text now, which `kubectl \
-            logs` shows. Pods are selected as for `health`. Their regular output is set by the annotation \
-            `wavetank.dev/log` (or `wavetank.dev/log.CONTAINER`), with one entry per line: `starting`, `5s: \
-            listening`, `every 10s: GET /`; without it, the log has what the container's own script or its \
-            simulated server prints.",
+        summary: "Makes the containers of some pods, or one named container in each pod, print a string now. `kubectl \
+            logs` shows it. Select the pods as for [`health`](#health).\n\n\
+            To set the regular output of a pod, use the annotation `wavetank.dev/log`, or `wavetank.dev/log.CONTAINER` \
+            for one container. Each line of the annotation is one entry, such as `starting`, `5s: listening` or `every \
+            10s: GET /`. Without the annotation, the log has the output of the container's own script or of its \
+            simulated server.",
         example: "prints(\"deployment/web\", \"panic: out of file descriptors\");\nkubectl(\"logs deployment/web --tail=1\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
@@ -73,10 +76,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "kill_container",
         group: Group::Faults,
         signatures: &["kill_container(pods)", "kill_container(pods, container)"],
-        summary: "Kills the containers of some pods, or one container in each, with SIGKILL; the kubelet restarts \
-            them as their restart policies say, so `.end()` has nothing to do. Pods are selected as for `health`. \
-            In a cluster with `like`, a container of the control plane takes its component with it: the scheduler \
-            schedules nothing until the kubelet has started its container again.",
+        summary: "Kills all containers of the [pods](#targets), or one named container in each pod, with SIGKILL. \
+            Select the pods as for [`health`](#health). The kubelet restarts the containers according to their restart \
+            policy, so you do not need to end this fault, and `.end()` does nothing.\n\n\
+            If the cluster was created with `like`, killing a container of the control plane also stops its component. \
+            For example, the scheduler schedules nothing until the kubelet has restarted its container.",
         example: "kill_container(\"deployment/web\");\n\
             run_for(\"20s\");\n\
             kill_container(\"app=web -n default\", \"nginx\");",
@@ -88,11 +92,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "on_exec",
         group: Group::Faults,
         signatures: &["on_exec(pods, command, output)", "on_exec(pods, command, output, exit_code)"],
-        summary: "Sets the output and the exit code (default 0) of a command that `kubectl exec` runs in some pods, \
-            from now on. Pods are selected as for `health`, including those created later. The annotation \
-            `wavetank.dev/exec.COMMAND`, with the first word of the command, does the same for a pod. Use it for \
-            programs that are not simulated: a shell and its tools [run in containers](../guides/containers.md) \
-            without it.",
+        summary: "Sets the output and the exit code (default 0) that `kubectl exec` gets for a command in some pods, \
+            from now on. Select the pods as for [`health`](#health). Pods that are created later are included. The pod \
+            annotation `wavetank.dev/exec.COMMAND` does the same, where `COMMAND` is the first word of the command.\n\n\
+            Use this function for programs that wavetank does not simulate. You do not need it for a shell and its \
+            usual tools, which [already run in containers](../guides/containers.md).",
         example: "on_exec(\"deployment/web\", \"nginx -v\", \"nginx version: nginx/1.25.5\");\nkubectl(\"exec deployment/web -- nginx -v\");",
         receiver: Receiver::Cluster,
         arity: 3..=4,

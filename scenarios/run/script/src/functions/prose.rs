@@ -14,7 +14,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "mark",
         group: Group::Prose,
         signatures: &["mark(text)"],
-        summary: "Adds a heading to the transcript and a line across the timeline.",
+        summary: "Marks the current moment with a label. The transcript shows the label as a heading, and the timeline \
+            chart shows a line at that time.",
         example: "mark(\"scale up\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -24,7 +25,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "note",
         group: Group::Prose,
         signatures: &["note(text)"],
-        summary: "Adds text for the reader to the transcript, one line or many. Common indentation is removed.",
+        summary: "Adds one or more lines of text for the reader to the transcript. wavetank removes the indentation \
+            that all lines share.",
         example: "note(`\n    The Deployment is stored, but has no pods yet:\n    the controller has not seen \
             it.\n`);",
         receiver: Receiver::Cluster,

@@ -18,10 +18,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "real_controller",
         group: Group::Controllers,
         signatures: &["real_controller(name, command)", "real_controller(name, command, #{ service_account })"],
-        summary: "Starts a program of your machine, in the script's folder, as the process `controller/NAME`, and \
-            returns that name. The command line has to allow the program: `--allow-controller python3`. From then on \
-            virtual time follows the clock. With `service_account: \"NAMESPACE/NAME\"` the controller has only the \
-            permissions of that account. See [real controllers](real-controllers.md).",
+        summary: "Starts a real program on your machine as a controller of the simulated cluster. The program runs in \
+            the script's folder. In the simulation it is the process `controller/NAME`, and the function returns that \
+            name. You must allow the program on wavetank's command line, for example with `--allow-controller \
+            python3`.\n\n\
+            From this call on, virtual time runs at real speed. With `service_account: \"NAMESPACE/NAME\"`, the \
+            controller has only the permissions of that ServiceAccount. See [real controllers](real-controllers.md).",
         example: "let operator = real_controller(\"operator\", \"python3 operator.py\");\nrun_for(\"2s\");\ncrash(operator);",
         receiver: Receiver::Cluster,
         arity: 2..=3,
@@ -31,9 +33,16 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "fail_write",
         group: Group::Faults,
         signatures: &["fail_write(controller, write, fault)"],
-        summary: "Aims a fault at a later [write of a real controller](real-controllers.md#faults). `fault` is \
-            `\"crash\"`, `\"long-crash\"` (the controller stays down until `restart`), `\"error\"`, `\"conflict\"` or \
-            `\"lost-reply\"`. The transcript does not say when it happens; figures have a mark there.",
+        summary: "Injects a fault when a [real controller](#real_controller) makes a certain write later on. `write` \
+            [names that write](real-controllers.md#faults) by verb, resource, name and occurrence, such as `\"create \
+            secrets/login #1\"`. The transcript does not show when the fault happens, but figures of the run have a \
+            mark at that time. `fault` is one of these:\n\n\
+            * `\"crash\"`: the write is stored, and the controller is killed before it gets the response. It then \
+            starts again.\n\
+            * `\"long-crash\"`: the same as `\"crash\"`, but the controller stays down until you call `restart`.\n\
+            * `\"error\"`: the write is not stored, and gets status 500.\n\
+            * `\"conflict\"`: another client changes the object first, so the write gets status 409.\n\
+            * `\"lost-reply\"`: the write is stored, but gets status 504.",
         example: "let operator = real_controller(\"operator\", \"python3 operator.py\");\n\
             fail_write(operator, \"create secrets/login #1\", \"crash\");",
         receiver: Receiver::Cluster,
@@ -44,8 +53,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "hold_watches",
         group: Group::Faults,
         signatures: &["hold_watches(controller)"],
-        summary: "Keeps all watch events from a real controller. When the fault ends, the events are lost, and the \
-            watches end with 410, so the controller has to list again.",
+        summary: "Withholds all watch events from a [real controller](#real_controller). When the fault ends, these \
+            events are lost and the watches end with status 410, so the controller has to list the objects again.",
         example: "let operator = real_controller(\"operator\", \"python3 operator.py\");\n\
             during(\"+2s\", \"+4s\", || hold_watches(operator));",
         receiver: Receiver::Cluster,
@@ -56,8 +65,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "restart_stale",
         group: Group::Faults,
         signatures: &["restart_stale(controller, resource_version)"],
-        summary: "Restarts a real controller as if it reached an API server with an old cache: until the fault ends, \
-            its lists with `resourceVersion=0` show that version, and its watches are silent. Then they catch up.",
+        summary: "Restarts a [real controller](#real_controller) as if it had connected to an API server with an \
+            outdated cache. Until the fault ends, the controller's lists with `resourceVersion=0` return the objects \
+            as they were at `resource_version`, and its watches deliver no events. When the fault ends, the watches \
+            catch up.",
         example: "let operator = real_controller(\"operator\", \"python3 operator.py\");\n\
             let stale = restart_stale(operator, get(\"deployment/web\").metadata.resourceVersion);\n\
             run_for(\"2s\");\nstale.end();",

@@ -13,9 +13,10 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "render",
     group: Group::Commands,
     signatures: &["render(path)", "render(path, options)"],
-    summary: "Returns the manifests of a Helm chart, a kustomization, or a folder of Flux or Argo CD as YAML, with their \
-        namespaces. The options are those of helm: `values` and `set`, each a text or a list, `release` and `namespace`. \
-        A chart needs `--allow-run helm`.",
+    summary: "Renders a Helm chart, a kustomization, or a folder for Flux or Argo CD, and returns the manifests as \
+        YAML, with their namespaces. The options are `values`, `set`, `release` and `namespace`, and mean the same as \
+        in helm. `values` and `set` each take a string or a list. To render a chart, run wavetank with `--allow-run \
+        helm`.",
     example: "if setting(\"chart\", false) { apply(render(\"chart\", #{ values: \"prod.yaml\", set: \"replicas=3\" })); }",
     receiver: Receiver::None,
     arity: 1..=2,

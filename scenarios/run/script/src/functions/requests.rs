@@ -16,11 +16,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "request",
         group: Group::Commands,
         signatures: &["request(#{ … })"],
-        summary: "Sends an HTTP request to the API server, as a program outside the cluster does; it does not wait, \
-            and prints only the error of a request that the server cannot read. `wavetank serve` records the \
-            requests of real clients in this form. The map has `id` (a number, for `hang_up`), `method`, `target` \
-            (path and query), and optionally `type` (of the body), `program`, `user` (its name; the administrator \
-            by default) and `body`.",
+        summary: "Sends an HTTP request to the API server, as a program outside the cluster would. `wavetank serve` \
+            records the requests of real clients in this form. The function does not wait for the response. It prints \
+            nothing, except an error if the server cannot parse the request.\n\n\
+            The map needs `id` (a number by which `hang_up` refers to the request), `method`, and `target` (the path \
+            and query). The optional keys are `body`, `type` (the content type of the body), `program` (the client's \
+            `User-Agent`), and `user` (the user's name, by default the administrator).",
         example: "request(#{ id: 1, method: \"DELETE\", target: \"/api/v1/namespaces/default/services/web\" });\n\
             run_for(\"1s\");\n\
             expect(get(\"service/web\") == (), \"the Service is gone\");",
@@ -32,9 +33,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "input",
         group: Group::Commands,
         signatures: &["input(id, text)", "input(id, text, #{ base64: true })", "input(id)"],
-        summary: "Sends input for the command of a long-running request: `exec` or `attach` with a protocol such as \
-            `v5.channel.k8s.io` as its `type`. At a terminal it is what is typed, with `\\r` for Enter. Binary \
-            data is in Base64. Without text, the input ends.",
+        summary: "Sends standard input to the command of a running `exec` or `attach` request. `id` is the number of \
+            that [`request`](#request), whose `type` must be a streaming protocol such as `v5.channel.k8s.io`. If the \
+            command has a terminal, `text` is the typed keys, with `\\r` for Enter. For binary data, encode `text` in \
+            Base64 and add `#{ base64: true }`. Without `text`, the function closes the input.",
         example: "let target = \
             `/api/v1/namespaces/default/pods/${pods()[0].name}/exec?command=cat&stdin=true&stdout=true`;\n\
             request(#{ id: 3, method: \"GET\", target: target, type: \"v5.channel.k8s.io\" });\n\
@@ -48,7 +50,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "hang_up",
         group: Group::Commands,
         signatures: &["hang_up(id)"],
-        summary: "Ends a long-running request, such as a watch: its client has closed the connection.",
+        summary: "Ends a long-running [`request`](#request), such as a watch, as if its client had closed the \
+            connection.",
         example: "request(#{ id: 2, method: \"GET\", target: \"/api/v1/pods?watch=true\" });\nrun_for(\"10s\");\nhang_up(2);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -58,8 +61,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "webhook_at",
         group: Group::Commands,
         signatures: &["webhook_at(url)"],
-        summary: "From now on the API server's calls of webhooks with this URL wait for `webhook_answer`, until their \
-            timeout. They are numbered from 1. Nothing is sent to the URL.",
+        summary: "Lets the script answer the API server's calls to webhooks with this URL. From now on, each such call \
+            waits for [`webhook_answer`](#webhook_answer) until the call times out. The calls are numbered from 1. \
+            Nothing is sent to the URL.",
         example: "webhook_at(\"https://127.0.0.1:9443/validate\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -69,9 +73,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "webhook_answer",
         group: Group::Commands,
         signatures: &["webhook_answer(number, #{ … })", "webhook_answer(number)"],
-        summary: "Ends such a call. The map has `status`, `type` and `body` of the HTTP response, or the `error` of \
-            the connection. Without a map the webhook was not called, and is assumed to be unreachable. An answer for \
-            which no call waits has no effect.",
+        summary: "Answers a webhook call that is waiting because of [`webhook_at`](#webhook_at). `number` is the \
+            number of the call. The map has either the `status`, `type` and `body` of the HTTP response, or the \
+            `error` of the connection. A call without a map means that the real webhook was not called, and wavetank \
+            assumes that it is unreachable. If no call with that number is waiting, the answer has no effect.",
         example: "webhook_answer(1, #{ error: \"dial tcp 127.0.0.1:9443: connect: connection refused\" });",
         receiver: Receiver::Cluster,
         arity: 1..=2,

@@ -16,8 +16,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "snapshot",
         group: Group::Checks,
         signatures: &["snapshot(name, value)"],
-        summary: "Adds a named value to the script's [snapshot](snapshots.md), and prints it: a text, a number, an \
-            array, a map or an object. `wavetank test` fails when it changes. Generated parts are masked.",
+        summary: "Prints a value and adds it under a name to the script's [snapshot](snapshots.md), the stored result \
+            with which `wavetank test` compares each run. The test fails when the value changes. The value is a \
+            string, a number, an array, a map or a Kubernetes object. Generated parts of the value are masked.",
         example: "snapshot(\"strategy\", get(\"deployment/web\").spec.strategy);",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -27,9 +28,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "snapshot_trace",
         group: Group::Checks,
         signatures: &["snapshot_trace(target)"],
-        summary: "Adds to the script's [snapshot](snapshots.md#values-and-traces) what happens to some objects from now \
-            on, in order. The [target](#targets) is an object, a kind, or several with commas; they need not exist \
-            yet. It has an effect only in `wavetank test`.",
+        summary: "Adds everything that happens to some objects from now on to the script's \
+            [snapshot](snapshots.md#values-and-traces), in order. The [target](#targets) is an object, a kind, or \
+            several of these separated by commas. The objects do not have to exist yet. This function has an effect \
+            only in `wavetank test`.",
         example: "snapshot_trace(\"pods -l app=web\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,

@@ -15,9 +15,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "always",
         group: Group::Checks,
         signatures: &["always(condition, message)"],
-        summary: "States a condition that must hold from now on until the script ends. The condition is a closure that \
-            reads objects; it is tested whenever one of them changes, while the script lets time pass. The first time it \
-            does not hold, the failure is reported with the change that broke it, and the script continues.",
+        summary: "Checks that a condition stays true from now until the script ends. The condition is a closure that \
+            reads objects. While virtual time advances, wavetank evaluates the closure whenever one of those objects \
+            changes. The first time that the condition is false, wavetank reports the failure and the change that \
+            caused it, and the script continues.",
         example: "always(|| get(\"deployment/web\").available_replicas >= 3, \"three pods are available\");\n\
             kubectl(\"rollout restart deployment web\");\n\
             run_for(\"1m\");",
@@ -29,7 +30,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "never",
         group: Group::Checks,
         signatures: &["never(condition, message)"],
-        summary: "The opposite of `always`: a condition that must not hold at any time from now on until the script ends.",
+        summary: "Checks that a condition stays false from now until the script ends. This is the opposite of \
+            [`always`](#always).",
         example: "never(|| pods().some(|p| p.restarts > 0), \"no container restarts\");\nrun_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -39,8 +41,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "eventually",
         group: Group::Checks,
         signatures: &["eventually(condition, message)"],
-        summary: "States a condition that must hold at some time before the script ends. Unlike `expect_within` it does \
-            not wait; it is tested like the condition of `always`.",
+        summary: "Checks that a condition becomes true at some time before the script ends. Unlike `expect_within`, \
+            this function returns at once. wavetank evaluates the condition in the background, as it does for \
+            [`always`](#always).",
         example: "kubectl(\"create job backup --image=busybox -- sleep 5\");\n\
             eventually(|| get(\"job/backup\").status.succeeded == 1, \"the backup is done\");\n\
             run_for(\"1m\");",
@@ -52,8 +55,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "within",
         group: Group::Checks,
         signatures: &["within(time, condition, message)", "within(condition, message, time)"],
-        summary: "States a condition that must hold at some time in the next `time`. Unlike `expect_within` it does not \
-            wait, so the script can break something meanwhile.",
+        summary: "Checks that a condition becomes true at some moment within `time` from now. Unlike `expect_within`, \
+            this function returns at once, so the script can inject a fault in the meantime.",
         example: "kubectl(\"scale deployment web --replicas=5\");\n\
             within(\"30s\", || get(\"deployment/web\").ready_replicas == 5, \"five pods are ready\");\n\
             crash(\"etcd-0\");\n\

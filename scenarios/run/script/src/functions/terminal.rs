@@ -24,12 +24,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "shell",
         group: Group::Commands,
         signatures: &["shell(command)", "shell(command, time)"],
-        summary: "Types a command at the learner's terminal, a bash on a machine beside the cluster, and waits until it \
-        is done, at most for `time`; then Ctrl-C stops it. Pipes, variables, loops and files work, and are kept \
-        for later commands. `kubectl`, `etcdctl`, `curl`, `jq` and the usual text tools are there. The files of \
-        the script's folder are in the directory in which the terminal starts; what commands write stays in the \
-        simulation. After `kubectl exec -it web -- sh` commands go to the container until `exit`. Returns the exit \
-        `code`, `stdout` and `stderr`.",
+        summary: "Runs a command in the simulated terminal, which is a bash on a machine outside the cluster, and \
+            waits until the command finishes. If you give a `time`, a command that is still running after that time is \
+            stopped with Ctrl-C. Returns the exit `code`, `stdout` and `stderr`.\n\n\
+            Pipes, variables, loops and files work, and later commands see the same variables and files. The terminal \
+            has `kubectl`, `etcdctl`, `curl`, `jq` and the usual text tools. It starts in a directory that has the \
+            files of the script's folder. Files that commands write exist only in the simulation. After `kubectl exec \
+            -it web -- sh`, the following commands run in the container until you run `exit`.",
         example: "shell(\"NODE=$(kubectl get nodes -o name | head -1)\");\nshell(\"kubectl cordon $NODE\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
@@ -39,9 +40,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "next_edit",
         group: Group::Commands,
         signatures: &["next_edit(old, new)", "next_edit(pairs)"],
-        summary: "Says what is typed into the next editor that `vi`, `nano` or `kubectl edit` opens: the first `old` in \
-        the file becomes `new`. `pairs` is a list of `[old, new]`. An empty `old` is the start of the file. If `old` \
-        is not there, the editor fails. Each call is for one editor.",
+        summary: "Sets the edit to make in the next editor that `vi`, `nano` or `kubectl edit` opens: the first \
+            occurrence of `old` in the file is replaced with `new`. For several replacements, pass a list of `[old, \
+            new]` pairs. If `old` is empty, `new` is inserted at the start of the file. If the file does not contain \
+            `old`, the editor fails. Each call applies to one editor only.",
         example: "kubectl(\"create configmap paint --from-literal=colour=red\");\n\
         next_edit(\"colour: red\", \"colour: blue\");\nkubectl(\"edit configmap paint\");",
         receiver: Receiver::Cluster,

@@ -14,7 +14,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "run_for",
         group: Group::Time,
         signatures: &["run_for(duration)"],
-        summary: "Lets virtual time pass.",
+        summary: "Runs the simulation for `duration` of virtual time.",
         example: "run_for(\"15s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -24,8 +24,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "run_until",
         group: Group::Time,
         signatures: &["run_until(time)", "run_until(condition, timeout)"],
-        summary: "Lets virtual time pass up to a time, counted from the start of the script, or until a condition \
-            holds. With a condition, it returns whether the condition held within the timeout.",
+        summary: "Runs the simulation until a given time, measured from the start of the script, or until a condition \
+            is true. With a condition, it returns whether the condition became true within the timeout.",
         example: "run_until(\"1m\");\nlet settled = run_until(|| pods().filter(|p| p.ready).len() == 3, \"30s\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
@@ -35,9 +35,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "at",
         group: Group::Time,
         signatures: &["at(time, action)"],
-        summary: "Schedules an action: the closure runs at that virtual time, counted from the start of the \
-            script, while the script waits in `run_for`, `wait`, `kubectl` or the like. `\"+200ms\"` counts from \
-            now. If the action itself waits, the script waits with it.",
+        summary: "Schedules a closure to run at a virtual time, measured from the start of the script. A time with a \
+            plus sign, such as `\"+200ms\"`, is measured from now. The closure runs while the script is waiting in a \
+            function such as `run_for`, `wait` or `kubectl`. If the closure itself waits, the script does not continue \
+            until the closure has finished.",
         example: "at(\"10s\", || kubectl(\"scale deployment web --replicas=1\"));\nrun_for(\"30s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -47,7 +48,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "now",
         group: Group::Time,
         signatures: &["now()"],
-        summary: "Virtual time since the start of the script, as a duration such as \"1m2.5s\".",
+        summary: "Returns the virtual time since the start of the script, as a duration such as `\"1m2.5s\"`.",
         example: "run_until(\"90s\");\nprint(`it is ${now()}`);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
@@ -57,7 +58,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "seconds",
         group: Group::Time,
         signatures: &["seconds()", "seconds(duration)"],
-        summary: "Virtual time since the start of the script, or a duration, in seconds, for arithmetic.",
+        summary: "Returns the virtual time since the start of the script as a number of seconds, so that you can \
+            calculate with it. With an argument, it converts that duration to seconds.",
         example: "run_until(\"90s\");\nprint(seconds() - seconds(\"1m\"));",
         receiver: Receiver::Cluster,
         arity: 0..=1,

@@ -22,16 +22,19 @@ const TRAFFIC: Function = Function {
     name: "traffic",
     group: Group::Faults,
     signatures: &["traffic(service)", "traffic(service, #{ … })"],
-    summary: "Sends requests to a Service, the [target](#targets), from now on until `.end()`. Each request is \
-        simulated: the kube-proxy rules of its node choose a pod, which answers, refuses or does not respond, \
-        depending on its state at that moment. The annotations `wavetank.dev/listens-after` and \
-        `wavetank.dev/drains` define when a pod listens. Names, policies, links and load balancers are on \
-        [its way](network.md). A route with one backend, such as `ingress/front`, stands for that Service and port. \
-        A request fails if the description of the image states a status of 500 or more for `/`.\n\n\
-        Nodes through which requests go get a kube-proxy if the cluster has none (`cluster(#{ kube_proxy: true \
-        })`), and the first request waits until it has written its rules. The handle has the counters `sent`, \
-        `served`, `lost`, `retried` and `in_flight`, and `lost_share` from 0.0 to 1.0; \
-        `traffic_report` has the details.",
+    summary: "Sends requests to a Service from now on, until you call `.end()` on the returned handle. The Service is \
+        a [target](#targets). You can also name a route that has a single backend, such as `ingress/front`: the \
+        requests then go to the Service and port of that backend.\n\n\
+        wavetank simulates each request. The request is subject to [DNS, NetworkPolicies, network links and load \
+        balancers](network.md). The kube-proxy rules on the client's node choose a pod. Depending on its state at that \
+        moment, the pod answers, refuses the connection or does not respond. The annotations \
+        `wavetank.dev/listens-after` and `wavetank.dev/drains` define when a pod accepts connections. A request also \
+        fails if you have described the pod's image with a status of 500 or higher for the path `/`.\n\n\
+        Unless the cluster was created with `kube_proxy: true`, wavetank starts a kube-proxy on each node that the \
+        requests pass through. The first request waits until that kube-proxy has written its rules.\n\n\
+        The handle has the counters `sent`, `served`, `lost`, `retried` and `in_flight`. Its field `lost_share` is the \
+        fraction of requests that were lost, from 0.0 to 1.0. For more details, use \
+        [`traffic_report`](#traffic_report).",
     example: "let users = traffic(\"service/web\", #{ rps: 50, from: \"worker-1\", service_time: \"30ms\", retries: \
         2 });\n\
         run_for(\"10s\");\n\
@@ -46,12 +49,13 @@ const CALLS: Function = Function {
     name: "calls",
     group: Group::Faults,
     signatures: &["calls(from, to)", "calls(from, to, #{ … })"],
-    summary: "Lets the pods of one Service call another, for each request of `traffic` or of `calls` that they handle, \
-        from now on until `.end()`. A call starts on the node of its pod, after the request's own `service_time`, and \
-        takes the same way as `traffic`. The caller's worker waits for the result, also after its own client has given \
-        up. Several calls of a Service are made one after the other. If one fails, the request is lost with the same \
-        cause.\n\n\
-        The handle is like that of `traffic`, and `traffic_report` takes it.",
+    summary: "Makes the pods of the Service `from` call the Service `to` once for each request that they handle, until \
+        you call `.end()` on the returned handle. This applies to requests from `traffic` and from other `calls`.\n\n\
+        A pod makes the call after it has spent the `service_time` of the incoming request. The call starts on the \
+        pod's node and is routed like a request of `traffic`. The calling pod keeps a worker busy until the result \
+        arrives, even if its own client has given up. If a Service calls several Services, it calls them one after the \
+        other. If a call fails, the incoming request is lost with the same cause.\n\n\
+        The handle has the same fields as the handle of `traffic`, and you can pass it to `traffic_report`.",
     example: "kubectl(\"create deployment db --image=nginx:1.25\");\n\
         kubectl(\"expose deployment db --port=80\");\n\
         wait(\"deployment/db\", \"Available\");\n\
@@ -68,26 +72,31 @@ const TRAFFIC_REPORT: Function = Function {
     name: "traffic_report",
     group: Group::Objects,
     signatures: &["traffic_report(traffic)"],
-    summary: "Reports what has happened to the requests of `traffic` so far, as a map:\n\n\
+    summary: "Returns a map that describes what has happened so far to the requests of a handle that `traffic` \
+        returned:\n\n\
         | field | value |\n\
         |---|---|\n\
         | `name`, `service` | the names of the traffic and of its Service |\n\
-        | `sent`, `served`, `lost`, `in_flight` | numbers of requests |\n\
-        | `retried` | attempts after the first |\n\
-        | `by_cause` | lost requests: a map of `refused`, `timeout`, `reset`, `overloaded`. A reply with an error \
-        status counts as `refused` |\n\
-        | `stopped_by` | attempts that reached no pod: a map of `dns`, `balancer`, `conntrack`, `link`, `pod_network`, \
-        `policy` |\n\
-        | `p50`, `p90`, `p99` | seconds from the first attempt to the answer, or `()` |\n\
-        | `worst_gap`, `worst_gap_at` | the longest time without an answer, also if it still lasts, and when it \
-        began, in seconds |\n\
-        | `windows` | the periods in which requests were lost; 2 to 3 s without a loss end one |\n\n\
+        | `sent`, `served`, `lost`, `in_flight` | the numbers of requests that were sent, were served, were lost, and \
+        are still in flight |\n\
+        | `retried` | the number of retries |\n\
+        | `by_cause` | the number of lost requests for each cause: `refused`, `timeout`, `reset` and `overloaded`. A \
+        response with an error status is counted as `refused` |\n\
+        | `stopped_by` | the number of attempts that reached no pod, by what stopped them: `dns`, `balancer`, \
+        `conntrack`, `link`, `pod_network` and `policy` |\n\
+        | `p50`, `p90`, `p99` | percentiles of the time from a request's first attempt to its response, in seconds, or \
+        `()` if unknown |\n\
+        | `worst_gap`, `worst_gap_at` | the length and the start of the longest period without a response, in seconds. \
+        That period may not have ended yet |\n\
+        | `windows` | a list of the periods (\"windows\") in which requests were lost. A window ends after 2 to 3 s \
+        without a loss |\n\n\
         | field of a window | value |\n\
         |---|---|\n\
-        | `at`, `lasted` | its start and length in seconds; `lasted` is `()` if it has not ended |\n\
-        | `lost`, `by_cause` | its lost requests, as above |\n\
-        | `why`, `pod`, `because` | of the first lost request: its cause; from a full trace, its pod and the chain \
-        of causes |",
+        | `at`, `lasted` | the start and the length of the window, in seconds. `lasted` is `()` if the window has not \
+        ended |\n\
+        | `lost`, `by_cause` | the number of requests that were lost in the window, in total and for each cause |\n\
+        | `why`, `pod`, `because` | why the window's first lost request was lost, which pod it went to, and the chain \
+        of events that caused the loss. `pod` and `because` need a cluster with a full `trace` |",
     example: "let users = traffic(\"service/web\");\n\
         run_for(\"10s\");\n\
         let seen = traffic_report(users);\n\

@@ -38,11 +38,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "trial",
         group: Group::Faults,
         signatures: &["trial(name)", "trial(\"rollout\", workloads)"],
-        summary: "Makes one of the [trials of `check`](requests.md#trials) in the cluster: `references`, `rollout`, \
-            `mass-drain` or `crowding`. A rollout is of all workloads, or of those in a list such as \
-            `[\"shop:deployment/web\"]`.\n\n\
-            Returns a list with one line for each finding, without times and nodes, and keeps it in the snapshot of a \
-            test. The verdict of `differences` is then about this trial alone.",
+        summary: "Runs one of the [trials](requests.md#trials) with which `wavetank check` tests a cluster: \
+            `references`, `rollout`, `mass-drain` or `crowding`. The `rollout` trial replaces the pods of all \
+            workloads, or only of the workloads in a list such as `[\"shop:deployment/web\"]`.\n\n\
+            Returns a list with one line for each finding (a problem that the trial found). The lines contain no times \
+            and no node names, and `wavetank test` stores them in the script's snapshot. After a trial, the verdict \
+            that `differences` returns covers only that trial.",
         example: "let findings = trial(\"rollout\");\n\
             expect(!findings.some(|line| line.starts_with(\"outage\")), \"a rollout causes no outage\");",
         receiver: Receiver::Cluster,
@@ -53,8 +54,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "workloads",
         group: Group::Objects,
         signatures: &["workloads()"],
-        summary: "The Deployments, StatefulSets and DaemonSets of all namespaces, without those that `like` installs. \
-            Each is a text such as `deployment/web -n shop`, for kubectl or as a [target](#targets).",
+        summary: "Returns the Deployments, StatefulSets and DaemonSets of all namespaces, except the system workloads \
+            that the cluster option `like` installs. Each workload is a string such as `deployment/web -n shop`, which \
+            you can use in a kubectl command or as a [target](#targets).",
         example: "for workload in workloads() { kubectl(`rollout restart ${workload}`); }",
         receiver: Receiver::Cluster,
         arity: 0..=0,

@@ -43,16 +43,19 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "wait",
     group: Group::Waiting,
     signatures: &["wait(target, state)", "wait(target, state, timeout)", "process.wait()", "process.wait(timeout)"],
-    summary: "Lets virtual time pass until a [target](#targets) is in a state, for at most 2 minutes or the timeout; \
-        then the script stops with an error that describes the actual state. It reads the stored objects and sends \
-        no request. A kind without a name means all its objects, and at least one. On a process, `wait` waits for \
-        its exit and returns `#{ code, stdout, stderr }`.\n\n\
-        | state | examples |\n\
+    summary: "Runs the simulation until a [target](#targets) is in the given state. If that does not happen within the \
+        timeout (2 minutes by default), the script stops with an error that describes the actual state. If the target \
+        is a kind without a name, such as `\"pods\"`, at least one such object must exist, and all of them must be in \
+        the state. `wait` reads the stored objects directly and sends no request to the API server.\n\n\
+        `process.wait()` waits until a process from [`start`](#start) exits, and returns `#{ code, stdout, stderr \
+        }`.\n\n\
+        | to wait for | use a state such as |\n\
         |---|---|\n\
         | a condition | `\"Available\"`, `\"Ready\"`, `\"Complete\"`, `\"Ready=False\"` |\n\
-        | a finished rollout | `\"rolled out\"`: as for `kubectl rollout status`, and the old pods are gone |\n\
+        | a finished rollout | `\"rolled out\"`, which means that `kubectl rollout status` would succeed and the old \
+        pods are gone |\n\
         | a phase | `\"Running\"`, `\"Succeeded\"` |\n\
-        | existence | `\"created\"`, `\"deleted\"` |",
+        | the creation or deletion of the object | `\"created\"`, `\"deleted\"` |",
     example: "wait(\"pods -l app=web -n default\", \"Ready\", \"5m\");\n\
         kubectl(\"delete service web\");\n\
         wait(\"service/web\", \"deleted\");",

@@ -18,13 +18,15 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "webhook",
         group: Group::Controllers,
         signatures: &["webhook(name, #{ … })"],
-        summary: "Installs an admission webhook: applies a MutatingWebhookConfiguration or \
-            ValidatingWebhookConfiguration of that name, and runs the server behind it, which is `admit`. It is \
-            called with the `request` of the AdmissionReview: `request.operation`, `request.kind.kind`, \
-            `request.name`, `request.namespace`, `request.object`, `request.oldObject`, \
-            `request.userInfo.username`. The webhook's own name is `NAME.wavetank.dev`, unless the name contains \
-            dots. `kubectl delete` of the configuration removes the webhook. The duration of the calls counts as \
-            admission in the trace.",
+        summary: "Installs an admission webhook that is written in the script. wavetank applies a \
+            MutatingWebhookConfiguration or ValidatingWebhookConfiguration with the given name, and the closure \
+            `admit` acts as the webhook's server.\n\n\
+            `admit` is called with the `request` of the AdmissionReview. It can read `request.operation`, \
+            `request.kind.kind`, `request.name`, `request.namespace`, `request.object`, `request.oldObject` and \
+            `request.userInfo.username`.\n\n\
+            Inside the configuration, the webhook is named `NAME.wavetank.dev`, unless `name` already contains dots. \
+            To remove the webhook, delete the configuration with `kubectl delete`. The trace of the run shows the \
+            duration of the webhook's calls as part of admission.",
         example: "webhook(\"no-latest\", #{\n    rules: [#{ resources: [\"pods\"], operations: [\"CREATE\"] }],\n    admit: \
             |request| {\n        for container in request.object.spec.containers {\n            if container.image.ends_with(\":latest\") { \
             return deny(\"the image \" + container.image + \" has no fixed tag\"); }\n        }\n        allow()\n    }\n});",
@@ -36,8 +38,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "webhook_down",
         group: Group::Faults,
         signatures: &["webhook_down(name)"],
-        summary: "Stops the server behind a webhook but keeps its configuration: connections are refused until the \
-            fault ends. With `failurePolicy: Fail`, all requests that it has to admit are rejected.",
+        summary: "Stops the server of a [`webhook`](#webhook), but keeps the webhook's configuration. Connections to \
+            the server are refused until the fault ends. With `failurePolicy: Fail`, the API server then rejects all \
+            requests that the webhook would have to admit.",
         example: "webhook(\"gate\", #{ rules: [#{ resources: [\"pods\"] }], admit: |request| allow() });\n\
             let fault = webhook_down(\"gate\");\n\
             run_for(\"1m\");\n\
@@ -50,8 +53,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "webhook_slow",
         group: Group::Faults,
         signatures: &["webhook_slow(name, latency)"],
-        summary: "Makes the server behind a webhook take this long for each answer, until the fault ends. A call \
-            fails when it takes longer than the timeout in the configuration.",
+        summary: "Makes the server of a [`webhook`](#webhook) take `latency` for each response, until the fault ends. \
+            A call to the webhook fails if it takes longer than the timeout in the webhook's configuration.",
         example: "webhook(\"gate\", #{ rules: [#{ resources: [\"pods\"] }], admit: |request| allow() });\n\
             webhook_slow(\"gate\", \"8s\");",
         receiver: Receiver::Cluster,
@@ -62,7 +65,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "webhook_up",
         group: Group::Faults,
         signatures: &["webhook_up(name)"],
-        summary: "Ends `webhook_down` and `webhook_slow`.",
+        summary: "Ends the faults of `webhook_down` and `webhook_slow` for the named webhook.",
         example: "webhook(\"gate\", #{ rules: [#{ resources: [\"pods\"] }], admit: |request| allow() });\n\
             webhook_down(\"gate\");\n\
             webhook_up(\"gate\");",

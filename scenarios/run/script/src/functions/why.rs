@@ -18,16 +18,18 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "why",
     group: Group::Objects,
     signatures: &["why(\"KIND/NAME\")", "why(\"KIND/NAME\", state)"],
-    summary: "Shows when and why an object, the [target](#targets), reached a state such as `\"Ready\"`, \
-        `\"Scheduled\"` or `\"Deleted\"`: prints the steps that led to it, from the command on, with the time that \
-        each took. Without a state it is the latest one; of a Deployment, StatefulSet or DaemonSet the latest \
-        rollout. Without a namespace it searches all. `wavetank why` does the same for a finished run. Returns a \
-        map:\n\n\
+    summary: "Explains when and why an object reached a state such as `\"Ready\"`, `\"Scheduled\"` or `\"Deleted\"`. \
+        It prints the steps that led to the state, starting with the command that caused them, and the time that each \
+        step took. The command `wavetank why` does the same for a finished run.\n\n\
+        The object is a [target](#targets). If the target has no namespace, all namespaces are searched. Without a \
+        `state`, `why` explains the object's latest state, or the latest rollout of a Deployment, StatefulSet or \
+        DaemonSet. Returns a map:\n\n\
         | field | value |\n\
         |---|---|\n\
-        | `object`, `namespace`, `state` | what is explained |\n\
-        | `at`, `took` | when the state was reached, and how long that took, in seconds |\n\
-        | `steps` | a list: `at`, `took`, `component`, `text` and `share` (of the whole time, in percent) |",
+        | `object`, `namespace`, `state` | the object and the state that are explained |\n\
+        | `at`, `took` | when the object reached the state, and how long that took, in seconds |\n\
+        | `steps` | a list of the steps. Each has `at`, `took`, `component`, `text`, and `share`, its percentage of \
+        the total time |",
     example: "let story = why(`pod/${pods()[0].name}`, \"Scheduled\");\n\
         expect(story.took < 1.0, \"the pod was scheduled quickly\");",
     receiver: Receiver::Cluster,

@@ -45,22 +45,22 @@ pub const SHORTCUTS: [(&str, &[(&str, &str)]); 4] = [
         "every object",
         &[
             ("name", "`metadata.name`"),
-            ("namespace", "`metadata.namespace`, \"\" if it has none"),
-            ("labels", "`metadata.labels`, `#{}` if it has none"),
-            ("deleting", "whether it has a `deletionTimestamp`"),
+            ("namespace", "`metadata.namespace`, or `\"\"` if the object has no namespace"),
+            ("labels", "`metadata.labels`, or `#{}` if the object has no labels"),
+            ("deleting", "whether the object has a `deletionTimestamp`"),
         ],
     ),
     (
         "pods",
         &[
-            ("node", "`spec.nodeName`, \"\" while unscheduled"),
+            ("node", "`spec.nodeName`, or `\"\"` while the pod is not scheduled"),
             ("phase", "`status.phase`"),
-            ("ready", "whether its condition Ready is True"),
-            ("restarts", "restarts of all its containers"),
-            ("ip", "`status.podIP`, \"\" if it has none"),
+            ("ready", "whether the Ready condition is True"),
+            ("restarts", "the total number of restarts of the pod's containers"),
+            ("ip", "`status.podIP`, or `\"\"` if the pod has no address"),
         ],
     ),
-    ("nodes", &[("ready", "whether its condition Ready is True"), ("unschedulable", "`spec.unschedulable`")]),
+    ("nodes", &[("ready", "whether the Ready condition is True"), ("unschedulable", "`spec.unschedulable`")]),
     (
         "deployments, replica sets, stateful sets",
         &[

@@ -24,23 +24,23 @@ const COMMON: [(&str, &str); 20] = [
     ("start a cluster", "cluster(#{ nodes: 3 })"),
     ("run a command", r#"kubectl("set image deployment/web nginx=nginx:1.27")"#),
     ("apply a manifest", r#"apply(#{ apiVersion: "v1", kind: "Namespace", metadata: #{ name: "shop" } })"#),
-    ("let time pass", r#"run_for("30s")"#),
+    ("advance virtual time", r#"run_for("30s")"#),
     ("wait for a state", r#"wait("deployment/web", "rolled out")"#),
     ("read one object", r#"get("deployment/web").ready_replicas"#),
     ("read pods", r#"pods("deployment/web")"#),
-    ("send requests", r#"traffic("service/web", #{ rps: 50 })"#),
-    ("let one Service call another", r#"calls("service/web", "service/db")"#),
-    ("use CPU or memory", r#"demand("deployment/web", #{ memory_per_pod: "300Mi" })"#),
-    ("limit a fault in time", r#"during("30s", || crash("deployment/db"))"#),
-    ("keep pods, a process or a node down", r#"crash("node/worker-1")"#),
+    ("send requests to a Service", r#"traffic("service/web", #{ rps: 50 })"#),
+    ("make one Service call another", r#"calls("service/web", "service/db")"#),
+    ("make pods use CPU or memory", r#"demand("deployment/web", #{ memory_per_pod: "300Mi" })"#),
+    ("inject a fault for a limited time", r#"during("30s", || crash("deployment/db"))"#),
+    ("kill pods, a process or a node, and keep them down", r#"crash("node/worker-1")"#),
     ("delete pods", r#"terminate("1 of deployment/web")"#),
     ("cut the network", r#"partition("deployment/web", "deployment/db")"#),
-    ("answer with errors", r#"fail_requests("deployment/web", 0.1)"#),
+    ("make pods answer with errors", r#"fail_requests("deployment/web", 0.1)"#),
     ("check a condition", r#"expect(users.lost_share < 0.01, "few requests are lost")"#),
     ("compare two values", r#"expect_eq(users.lost, 0, "no request is lost")"#),
     ("check the fields of an object", r#"expect_match("job/migrate", #{ status: #{ succeeded: 1 } }, "2m")"#),
     ("wait for a condition", r#"expect_within("1m", || pods().len() == 3, "three pods")"#),
-    ("state a rule for the whole run", r#"always(|| get("deployment/web").ready_replicas > 0, "web is up")"#),
+    ("check a condition throughout the run", r#"always(|| get("deployment/web").ready_replicas > 0, "web is up")"#),
 ];
 
 /// A heading of the reference with its functions.
@@ -69,7 +69,7 @@ const CHAPTERS: [Chapter; 18] = [
     of_group("Virtual time", Group::Time),
     of_group("Waiting for a state", Group::Waiting),
     of_group("Reading objects", Group::Objects),
-    named("Explanations and figures", "why explain measure placement"),
+    named("Explanations and metrics", "why explain measure placement"),
     of_group("Expectations", Group::Checks),
     named("Load and traffic", "traffic calls traffic_report demand external_metric custom_metric load"),
     Chapter { text: include_str!("faults.md"), ..named("Faults", "end during chaos resilience") },
@@ -82,16 +82,18 @@ const CHAPTERS: [Chapter; 18] = [
         "Containers and static pods",
         "health fail_requests kill_container prints on_exec static_pod remove_static_pod",
     ),
-    of_group("Failing registries and webhooks", Group::Faults),
+    of_group("Registries, webhooks and other faults", Group::Faults),
     Chapter {
-        text: "These end faults by what they affect, whichever call has started them.\n",
+        text: "These functions end faults without a handle. You name the process, node or other part to repair, and it \
+            does not matter which call started the fault.\n",
         ..named("Repairs by name", "heal restart resume registry_up node_relief webhook_up restore_static_pod")
     },
     of_group("Custom controllers, scheduler plugins and webhooks", Group::Controllers),
-    of_group("Text for the reader", Group::Prose),
+    of_group("Notes and figures for the reader", Group::Prose),
     Chapter {
-        text: "`wavetank serve` records what real clients do as calls of these functions.\n",
-        ..named("Appendix: functions of recordings", "request input hang_up webhook_at webhook_answer")
+        text: "`wavetank serve --record` writes a session script, which replays what real clients did. That script \
+            calls these functions.\n",
+        ..named("Appendix: functions in session scripts", "request input hang_up webhook_at webhook_answer")
     },
 ];
 
@@ -155,7 +157,7 @@ fn list_parameters(signature: &str) -> Vec<String> {
 
 /// Every function with a link to its entry.
 fn contents() -> String {
-    let mut out = String::from("\n## The functions that most scripts need\n\n| to | write |\n|---|---|\n");
+    let mut out = String::from("\n## The functions that most scripts need\n\n| to do this | write |\n|---|---|\n");
     for (purpose, call) in COMMON {
         let name = call.split('(').next().unwrap_or(call);
         let _ = writeln!(out, "| {purpose} | [`{}`](#{name}) |", call.replace('|', "\\|"));
@@ -187,25 +189,34 @@ fn printed(name: &str) -> Option<&'static str> {
 
 /// The tables of a function that come from the code which reads its arguments.
 fn tables(name: &str) -> String {
-    let options = |keys: &[Key]| keys::titled("The map's keys, all optional:", keys);
+    let options = |keys: &[Key]| keys::titled("The map has these keys, all optional:", keys);
     match name {
-        "cluster" => keys::reference() + keys::titled("`network` as a map:", NETWORK).as_str(),
+        "cluster" => keys::reference() + keys::titled("The map `network` has these keys:", NETWORK).as_str(),
         "kubectl" => verbs(),
-        "traffic" => options(keys::TRAFFIC) + keys::titled("`dns` as a map:", DNS).as_str(),
+        "traffic" => options(keys::TRAFFIC) + keys::titled("When `dns` is a map, it has these keys:", DNS).as_str(),
         "calls" => options(&simulation::spec::work::keys_of_calls()),
-        "demand" => options(keys::DEMAND) + keys::titled("A file as a map:", simulation::spec::curve::FILE).as_str(),
-        "external_metric" => {
-            keys::titled("The map's keys; those of a file may replace `value`:", simulation::spec::metric::METRIC)
+        "demand" => {
+            options(keys::DEMAND)
+                + keys::titled(
+                    "To read an amount from a file with options, write a map with these keys:",
+                    simulation::spec::curve::FILE,
+                )
+                .as_str()
         }
-        "api_clients" => keys::titled("The map's keys:", simulation::spec::api_server::CLIENTS),
+        "external_metric" => keys::titled(
+            "The map has these keys. Instead of `value`, you can use `file` and the other keys for files \
+                that `demand` accepts.",
+            simulation::spec::metric::METRIC,
+        ),
+        "api_clients" => keys::titled("The map has these keys:", simulation::spec::api_server::CLIENTS),
         "api_server" => options(simulation::spec::api_server::SIZE),
         "load" => options(keys::LOAD),
         "node_pressure" => options(keys::PRESSURE),
         "controller" => keys::table(keys::CONTROLLER),
         "scheduler_plugin" => keys::table(keys::PLUGIN),
         "webhook" => {
-            let mut out =
-                keys::table(keys::WEBHOOK) + "\nWhat `admit` may return:\n\n| result | meaning |\n|---|---|\n";
+            let mut out = keys::table(keys::WEBHOOK)
+                + "\n`admit` returns one of these results:\n\n| result | meaning |\n|---|---|\n";
             for (answer, meaning) in closures::webhook::ANSWERS {
                 let _ = writeln!(out, "| `{answer}` | {meaning} |");
             }
@@ -219,7 +230,9 @@ fn verbs() -> String {
     let listed = |words: Vec<&str>| format!("`{}`", words.join("`, `"));
     let verbs = kubectl::verbs();
     let all = listed(verbs.keys().copied().collect());
-    let mut out = format!("\nThe verbs are {all}.\n\n| verb | subcommands |\n|---|---|\n");
+    let mut out = format!(
+        "\nwavetank supports these kubectl commands: {all}.\n\n| command | supported subcommands |\n|---|---|\n"
+    );
     for (verb, subcommands) in verbs.iter().filter(|(_, subcommands)| !subcommands.is_empty()) {
         let _ = writeln!(out, "| `{verb}` | {} |", listed(subcommands.iter().map(String::as_str).collect()));
     }
@@ -228,11 +241,15 @@ fn verbs() -> String {
 
 fn inside() -> String {
     let mut out = String::from(
-        "\n### Inside a reconcile\n\nA reconcile can call only these functions, those of the language and those the script defines. If the API \
-         server rejects a request, the call throws an error: in `try { … } catch (e) { … }` it has `e.code`, `e.reason` and `e.message`. \
-         A key is text such as `\"default/web\"`, with `key.name`, `key.namespace` and `key.kind`; the object itself is accepted as a key, \
-         too. `api` knows the built-in kinds, and the custom kinds that are defined before `controller(…)` is called.\n\n\
-         | call | what it does |\n|---|---|\n",
+        "\n### Inside a reconcile\n\n\
+         The `reconcile` closure of a custom controller can call only the functions in this table, Rhai's built-in \
+         functions, and functions that the script defines. If the API server rejects a request, the call throws an \
+         error. Catch it with `try { … } catch (e) { … }` to read `e.code`, `e.reason` and `e.message`.\n\n\
+         A key identifies an object. It is a string such as `\"default/web\"`, and has the fields `key.name`, \
+         `key.namespace` and `key.kind`. You can also pass the object itself as a key. `api` knows the built-in kinds, \
+         and the custom kinds that were defined before the script called `controller(…)`.\n\n\
+         | call | what it does |\n\
+         |---|---|\n",
     );
     for function in closures::inside::TABLE {
         let _ = writeln!(out, "| `{}` | {} |", function.signature, function.summary);
@@ -248,9 +265,12 @@ fn inside() -> String {
 
 fn shortcuts() -> String {
     let mut out = String::from(
-        "\n### Fields of an object\n\nAn object has the fields of its JSON (`metadata`, `spec`, `status` …) and these \
-         shortcuts. A field that is missing in the JSON is `()`. `to_map()` returns the whole object as a map.\n\n\
-         | object | field | value |\n|---|---|---|\n",
+        "\n### Fields of an object\n\n\
+         An object that `get`, `list`, `pods` or `nodes` returns has all fields of its JSON, such as `metadata`, \
+         `spec` and `status`. A field that is missing from the JSON is `()`. `to_map()` returns the whole object as a \
+         map. Objects also have these shortcuts:\n\n\
+         | object | field | value |\n\
+         |---|---|---|\n",
     );
     for (of, fields) in object::SHORTCUTS {
         for (name, meaning) in fields {
@@ -262,8 +282,12 @@ fn shortcuts() -> String {
 
 fn bounds() -> String {
     let mut out = String::from(
-        "\n## Limits\n\nA script that exceeds a limit is stopped with an error that names it. Raise a limit with `--limit \
-         NAME=NUMBER`; virtual time ends at `--until` (default 1h).\n\n| limit | default | what it limits |\n|---|---|---|\n",
+        "\n## Limits\n\n\
+         If a script exceeds one of these limits, wavetank stops it with an error that names the limit. Raise a limit \
+         with `--limit NAME=NUMBER`. A script is also stopped after one hour of virtual time, unless you set another \
+         limit with `--until`.\n\n\
+         | limit | default | what it limits |\n\
+         |---|---|---|\n",
     );
     for (name, default, meaning) in limits::NAMES {
         let _ = writeln!(out, "| `{name}` | {} | {meaning} |", simulation::number::with_commas(default));

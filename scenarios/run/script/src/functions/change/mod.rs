@@ -20,21 +20,27 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "apply_change",
     group: Group::Commands,
     signatures: &["apply_change(#{ … })"],
-    summary: "Installs or upgrades manifests [as Helm, Flux and Argo CD do](changes.md), with their hooks. It does not \
-        wait for rollouts. Returns `#{ ok, problems, secrets }`. `problems` has a sentence for each object that was \
-        refused and each hook that failed; these also become part of the verdict of `differences`. `secrets` names the \
-        Secrets that are assumed.\n\n\
+    summary: "Installs or upgrades manifests [as Helm, Flux and Argo CD do](changes.md), and runs their hooks. It does \
+        not wait for rollouts to finish.\n\n\
+        Returns `#{ ok, problems, secrets }`. `problems` has one sentence for each object that the API server refused \
+        and for each hook that failed. The verdict that `differences` returns includes these problems too. `secrets` \
+        lists the Secrets that wavetank assumed to exist. The argument has these keys:\n\n\
         | key | value |\n\
         |---|---|\n\
-        | `manifests` | the path of a file, a folder, a kustomization or a chart; YAML text; or a list of these. A \
-        chart with options is `#{ path: \"chart\", values: \"prod.yaml\" }`, with the keys of [`render`](#render) |\n\
-        | `base` | the manifests before the change, written in the same way. What only they have is removed |\n\
-        | `delete` | objects such as `\"shop:deployment/web\"`, or manifests |\n\
-        | `patches` | a path or YAML text with [patches](remedies.md) |\n\
-        | `namespace` | for the objects that have none |\n\
-        | `hooks` | `false` leaves out the Jobs and Pods of hooks, such as one that needs a database outside the cluster |\n\
-        | `assume_secrets` | `true` creates the Secrets that the manifests use and lack, with made-up values |\n\
-        | `prepared` | instead of the other keys: the change as `what-if --print` writes it |",
+        | `manifests` | the manifests to apply: the path of a file, a folder, a kustomization or a Helm chart, a YAML \
+        string, or a list of these. For a chart with options, write `#{ path: \"chart\", values: \"prod.yaml\" }`, \
+        with the options of [`render`](#render) |\n\
+        | `base` | the manifests before the change, in the same forms as `manifests`. Objects that are in `base` but \
+        not in `manifests` are deleted |\n\
+        | `delete` | the objects to delete, as manifests or by name, such as `\"shop:deployment/web\"` |\n\
+        | `patches` | the [patches](remedies.md) to apply, as a path or a YAML string |\n\
+        | `namespace` | the namespace for objects that do not specify one |\n\
+        | `hooks` | `false` skips the Jobs and Pods of hooks. Use it if a hook needs something outside the cluster, \
+        such as a database |\n\
+        | `assume_secrets` | `true` creates the Secrets that the manifests use but do not define, with made-up values \
+        |\n\
+        | `prepared` | the whole change, in the form that `what-if --print` writes. Use this key instead of all the \
+        others |",
     example: "let made = apply_change(#{ manifests: `\n    apiVersion: v1\n    kind: ConfigMap\n    metadata: {name: settings}\n` });\n\
         expect(made.ok, \"the change is made\");",
     receiver: Receiver::Cluster,
