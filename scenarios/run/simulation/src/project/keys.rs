@@ -13,48 +13,85 @@ pub(super) const VERSION: u64 = 1;
 pub(super) const ALSO_IN_CLUSTER: [&str; 4] = ["seed", "profile", "images", "operators"];
 
 const TOP: &[Key] = &[
-    key("version", "1", "the format of this file (default 1); wavetank refuses one that it does not know"),
-    key("seed", "7", "seed of all random values: latencies, names, ties (default 1)"),
-    key("profile", "\"production\"", "latencies: `laptop` (default), `production` or `slow-disk`"),
+    key(
+        "version",
+        "1",
+        "the version of this file's format (default 1). wavetank refuses a version that it does not know",
+    ),
+    key(
+        "seed",
+        "7",
+        "the seed that determines all random choices, such as latencies, generated names and the choice between equal \
+         nodes (default 1)",
+    ),
+    key(
+        "profile",
+        "\"production\"",
+        "the latency profile, which sets how long each simulated step takes: `laptop` (default), `production` or \
+         `slow-disk`",
+    ),
     key(
         "out",
         "\"build/wavetank\"",
-        "the output folder, in which each run gets a folder of its own (default: `out` in the working directory)",
+        "the output folder. Each run writes its files to a subfolder (default: `out` in the working directory)",
     ),
-    key("images", "\"images.yaml\"", "what your own images run: a YAML file, or a table for each image"),
+    key(
+        "images",
+        "\"images.yaml\"",
+        "descriptions of how your own container images behave: a YAML file, or a table for each image",
+    ),
     key(
         "repository",
         "\"https://github.com/org/course\"",
-        "where the files are published, so that [their URLs](urls.md#your-own-repository) need no download; also a list \
-         (default: git's remotes)",
+        "the URL at which the project is published, or a list of URLs. wavetank reads [URLs in this \
+         repository](urls.md#your-own-repository) from your local files instead of downloading them (default: the git \
+         remotes)",
     ),
     cluster::OPERATORS,
-    key("cluster", "#{ nodes: 5 }", "the cluster, with the keys of `cluster(…)` in a script"),
-    key("charts", "[#{ path: \"charts/web\" }]", "the values with which your Helm charts are [rendered](rendering.md)"),
-    key("check", "#{ not_judged: \"warn\" }", "defaults for `wavetank check`"),
+    key("cluster", "#{ nodes: 5 }", "the simulated cluster. The keys are the same as for `cluster(…)` in a script"),
+    key(
+        "charts",
+        "[#{ path: \"charts/web\" }]",
+        "your Helm charts, and the values with which wavetank [renders](rendering.md) them",
+    ),
+    key("check", "#{ not_judged: \"warn\" }", "default options for `wavetank check`"),
     key("course", "#{ chapters: [\"labs/*.md\"] }", "how the pages of a [course](course.md) are run"),
-    key("test", "#{ timeout: \"1m\" }", "defaults for `wavetank test`"),
-    key("theme", "#{ font: \"fonts/Lato.ttf\" }", "[colours, typeface and words](../guides/theme.md) of all pictures"),
+    key("test", "#{ timeout: \"1m\" }", "default options for `wavetank test`"),
+    key(
+        "theme",
+        "#{ font: \"fonts/Lato.ttf\" }",
+        "the [colours, font and labels](../guides/theme.md) of all figures that wavetank draws",
+    ),
     key(
         "workloads",
         "[#{ name: \"deployment/web\", needs: 2 }]",
-        "what [verdicts](verdicts.md) know of your workloads",
+        "facts about your workloads, such as how many pods they need, which `check` and `what-if` use for their \
+         [verdicts](verdicts.md)",
     ),
-    key("accept", "[#{ object: \"dev:*\", reason: \"no users\" }]", "the findings that you accept"),
+    key(
+        "accept",
+        "[#{ object: \"dev:*\", reason: \"no users\" }]",
+        "the findings of `check` and `what-if` that you accept as known risks",
+    ),
 ];
 
 const CHARTS: &[Key] = &[
-    key("path", "\"charts/web\"", "the folder of the chart; list it once for each environment"),
-    key("values", "[\"values/prod.yaml\"]", "files with values, as for `helm --values`"),
-    key("set", "[\"replicas=3\"]", "single values, as for `helm --set`"),
-    key("release", "\"shop\"", "the name of the release (default: that of the chart)"),
-    key("namespace", "\"shop\"", "its namespace (default `default`)"),
+    key(
+        "path",
+        "\"charts/web\"",
+        "the folder of the Helm chart. If you deploy the chart to several environments, add one entry for each",
+    ),
+    key("values", "[\"values/prod.yaml\"]", "the values files, as for `helm --values`"),
+    key("set", "[\"replicas=3\"]", "individual values, as for `helm --set`"),
+    key("release", "\"shop\"", "the name of the release (default: the name of the chart)"),
+    key("namespace", "\"shop\"", "the namespace of the release (default `default`)"),
 ];
 
 const CHECK: &[Key] = &[key(
     "not_judged",
     "\"warn\"",
-    "whether what could not be evaluated fails `--fail-on`: `fail` (default) or `warn`, as `--not-judged`",
+    "whether `check --fail-on` fails (`fail`, the default) or only warns (`warn`) when wavetank could not evaluate \
+     something. The flag `--not-judged` does the same",
 )];
 
 const COURSE: &[Key] = &[
@@ -78,87 +115,181 @@ const COURSE_RULES: &[Key] = &[
 ];
 
 const TEST: &[Key] = &[
-    key("paths", "[\"tests\"]", "the scripts, pages or folders that `wavetank test` runs if you name none"),
-    key("timeout", "\"1m\"", "maximum wall time of each test, as `--timeout` (default: no limit)"),
+    key(
+        "paths",
+        "[\"tests\"]",
+        "the scripts, lessons or folders that `wavetank test` runs if you name none on the command line",
+    ),
+    key("timeout", "\"1m\"", "the maximum real time that each test may take, like `--timeout` (default: no limit)"),
     key(
         "seeds",
         "\"1..5\"",
-        "run each test with these seeds, as `--seeds`; not with `--seed`, `--update` or `--review`",
+        "runs each test with these seeds, like `--seeds`. This key does not apply when you use `--seed`, `--update` or \
+         `--review`",
     ),
-    key("strict", "true", "fail a test that relied on something that is not simulated, as `--strict`"),
+    key("strict", "true", "fails a test that relied on something that wavetank does not simulate, like `--strict`"),
 ];
 
 const WORKLOADS: &[Key] = &[
-    key("name", "\"shop:deployment/web\"", "required: the workloads, or their Service; `*` stands for any text"),
-    key("importance", "\"critical\"", "`low`, `normal`, `high` or `critical`: ranks the findings of one level"),
-    key("needs", "2", "fewer available pods are an outage: a number, a share such as `\"50%\"`, or `\"majority\"`"),
-    key("tolerates", "\"30s\"", "a shortage or outage that is over within this time is accepted"),
-    key("scalable", "true", "whether a remedy may add replicas"),
-    key("calls", "[\"db:5432\"]", "addresses that the workload calls, beyond those that its settings show"),
-    key("listens_after", "\"20s\"", "the time that its program needs until it listens (default: by its probes, or 5s)"),
-    key("drains", "true", "whether its program goes on serving after SIGTERM, and so needs no preStop hook"),
-    key("routing_lag", "\"15s\"", "how long requests keep arriving after one of its pods is deleted (default: 2s)"),
+    key(
+        "name",
+        "\"shop:deployment/web\"",
+        "the workload to which this entry applies, or a Service that selects it (required). `*` matches any text",
+    ),
+    key(
+        "importance",
+        "\"critical\"",
+        "how important the workload is: `low`, `normal`, `high` or `critical`. Among findings of the same severity, \
+         reports list more important workloads first",
+    ),
+    key(
+        "needs",
+        "2",
+        "how many available pods the workload needs: a number, a percentage such as `\"50%\"`, or `\"majority\"`. \
+         Having fewer is an outage",
+    ),
+    key(
+        "tolerates",
+        "\"30s\"",
+        "how long the workload may have too few pods, or an outage. A problem that ends within this time is accepted",
+    ),
+    key("scalable", "true", "whether wavetank may suggest more replicas as a remedy for a finding"),
+    key(
+        "calls",
+        "[\"db:5432\"]",
+        "the addresses that the workload calls, in addition to the addresses that wavetank finds in its configuration",
+    ),
+    key(
+        "listens_after",
+        "\"20s\"",
+        "how long the workload's program takes from its start until it accepts connections (default: estimated from \
+         its probes, or else 5s)",
+    ),
+    key(
+        "drains",
+        "true",
+        "whether the workload's program keeps serving requests after SIGTERM, so that it needs no preStop hook",
+    ),
+    key(
+        "routing_lag",
+        "\"15s\"",
+        "how long requests keep arriving at a pod of the workload after the pod is deleted (default: 2s)",
+    ),
 ];
 
 const ACCEPT: &[Key] = &[
-    key("object", "\"shop:deployment/cart\"", "required: what the findings are about; `*` stands for any text"),
+    key("object", "\"shop:deployment/cart\"", "the object whose findings you accept (required). `*` matches any text"),
     key(
         "finding",
         "\"single-replica\"",
-        "the [name](verdicts.md#names-of-findings) (default: [nearly all](verdicts.md#accepted-risks))",
+        "the [name of the finding](verdicts.md#names-of-findings) that you accept (default: all findings, with [a few \
+         exceptions](verdicts.md#accepted-risks))",
     ),
-    key("level", "\"blocked\"", "the worst level that is accepted (default `outage`)"),
-    key("during", "\"loss\"", "only in a `drain`, in the `loss` of nodes, or in another `change` (default: in all)"),
-    key("reason", "\"carts are rebuilt in seconds\"", "required: why this is acceptable; reports show it"),
+    key("level", "\"blocked\"", "the most severe level of finding that you accept (default `outage`)"),
+    key(
+        "during",
+        "\"loss\"",
+        "accepts the finding in only one situation: a `drain`, the `loss` of nodes, or any other `change` (default: in \
+         all three)",
+    ),
+    key(
+        "reason",
+        "\"carts are rebuilt in seconds\"",
+        "why the risk is acceptable (required). Reports show this reason",
+    ),
 ];
 
 const THEME: &[Key] = &[
-    key("font", "\"fonts/Lato.ttf\"", "the typeface: a TrueType or OpenType file (default: Arimo, like Arial)"),
-    key("bold_font", "\"fonts/Lato-Bold.ttf\"", "the same for titles and headings (default: `font`)"),
-    key("font_family", "\"Lato\"", "the name of the typeface in SVG files (default: the name in `font`)"),
-    key("colors", "#{ ready: \"#2E7D32\" }", "the palette"),
-    key("dark_colors", "#{ background: \"#000\" }", "what differs with `--dark`, and on dark pages"),
-    key("words", "#{ ready: \"bereit\" }", "translations of labels; `wavetank chart --words` lists those of a figure"),
-    key("decimal_separator", "\",\"", "in numbers (default: a point)"),
-    key("thousands_separator", "\" \"", "in numbers (default: a comma; with a decimal comma, a point)"),
+    key(
+        "font",
+        "\"fonts/Lato.ttf\"",
+        "the font, as a TrueType or OpenType file (default: Arimo, which looks like Arial)",
+    ),
+    key("bold_font", "\"fonts/Lato-Bold.ttf\"", "the font file for titles and headings (default: the file in `font`)"),
+    key(
+        "font_family",
+        "\"Lato\"",
+        "the name by which SVG files refer to the font (default: the name stored in the `font` file)",
+    ),
+    key("colors", "#{ ready: \"#2E7D32\" }", "the colours of figures"),
+    key(
+        "dark_colors",
+        "#{ background: \"#000\" }",
+        "the colours that are different with `--dark` and on dark web pages",
+    ),
+    key(
+        "words",
+        "#{ ready: \"bereit\" }",
+        "translations of the labels in figures. `wavetank chart --words` lists the labels of a figure",
+    ),
+    key("decimal_separator", "\",\"", "the decimal separator in numbers (default: a point)"),
+    key(
+        "thousands_separator",
+        "\" \"",
+        "the thousands separator in numbers (default: a comma, or a point if the decimal separator is a comma)",
+    ),
 ];
 
 /// The examples are the defaults of the light theme.
 const COLORS: &[Key] = &[
-    key("series", "[\"#34499B\", \"#F2B134\"]", "versions, workloads and lines, in order"),
-    key("background", "\"#FFFFFF\"", "the paper; a dark one also makes the other defaults those of `--dark`"),
-    key("text", "\"#1B222B\"", "labels, dots, brackets"),
-    key("title", "\"#1B222B\"", "the title (default: as `text`)"),
-    key("muted", "\"#5A6572\"", "subtitle, legend, labels of axes"),
-    key("line", "\"#AAB3BE\"", "axes"),
-    key("grid", "\"#E3E7EC\"", "grid lines"),
-    key("mark", "\"#33404F\"", "flags of the script's marks"),
-    key("note", "\"#1F4E9E\"", "your notes; the current step of the architecture"),
-    key("ready", "\"#C3E6D6\"", "ready, up, served"),
-    key("not_ready", "\"#EBCF1F\"", "running, but not ready"),
-    key("pulling", "\"#0072B2\"", "pulling an image"),
-    key("creating", "\"#56B4E9\"", "creating or starting"),
-    key("back_off", "\"#E69F00\"", "back-off"),
-    key("waiting", "\"#A2ADBA\"", "pending or waiting"),
-    key("failed", "\"#D55E00\"", "failed, down or lost; faults"),
-    key("terminating", "\"#CC79A7\"", "terminating"),
-    key("completed", "\"#3A424C\"", "completed"),
-    key("amount", "\"#A79BE8\"", "what is neither good nor bad, such as a quantity"),
-    key("neutral", "\"#DDE2E8\"", "an object that only exists, and a condition that is false"),
-    key("value", "\"#CFDBF5\"", "the value of a field"),
-    key("stress", "\"#FFF1BF\"", "the background of what a figure stresses"),
-    key("heat", "\"#0B5394\"", "the darkest cell of a heatmap"),
-    key("command", "\"#4A5663\"", "detailed lanes and waterfalls: a command"),
-    key("request", "\"#A79BE8\"", "there: a request to the API server"),
-    key("write", "\"#4B3A9E\"", "there: a write to etcd"),
-    key("reconcile", "\"#9A6A3A\"", "there: a controller's work"),
-    key("decision", "\"#9DB52B\"", "there: the scheduler's decision"),
-    key("leader", "\"#8593A1\"", "there: etcd's leader"),
+    key(
+        "series",
+        "[\"#34499B\", \"#F2B134\"]",
+        "the colours that distinguish versions, workloads or lines, in the order in which they are used",
+    ),
+    key(
+        "background",
+        "\"#FFFFFF\"",
+        "the colour of the background. If it is dark, the other colours default to those of `--dark`",
+    ),
+    key("text", "\"#1B222B\"", "the colour of labels, dots and brackets"),
+    key("title", "\"#1B222B\"", "the colour of the title (default: the same as `text`)"),
+    key("muted", "\"#5A6572\"", "the colour of the subtitle, the legend and the axis labels"),
+    key("line", "\"#AAB3BE\"", "the colour of the axes"),
+    key("grid", "\"#E3E7EC\"", "the colour of the grid lines"),
+    key("mark", "\"#33404F\"", "the colour of the flags that show where a script called `mark`"),
+    key("note", "\"#1F4E9E\"", "the colour of your notes, and of the current step in an architecture diagram"),
+    key("ready", "\"#C3E6D6\"", "the colour for \"ready\", \"up\" and \"served\""),
+    key("not_ready", "\"#EBCF1F\"", "the colour for \"running, but not ready\""),
+    key("pulling", "\"#0072B2\"", "the colour for \"pulling an image\""),
+    key("creating", "\"#56B4E9\"", "the colour for \"creating\" and \"starting\""),
+    key("back_off", "\"#E69F00\"", "the colour for \"back-off\""),
+    key("waiting", "\"#A2ADBA\"", "the colour for \"pending\" and \"waiting\""),
+    key("failed", "\"#D55E00\"", "the colour for \"failed\", \"down\" and \"lost\", and for injected faults"),
+    key("terminating", "\"#CC79A7\"", "the colour for \"terminating\""),
+    key("completed", "\"#3A424C\"", "the colour for \"completed\""),
+    key("amount", "\"#A79BE8\"", "the colour of values that are neither good nor bad, such as a quantity"),
+    key(
+        "neutral",
+        "\"#DDE2E8\"",
+        "the colour of an object that has no other state than that it exists, and of a condition that is false",
+    ),
+    key("value", "\"#CFDBF5\"", "the colour that shows the value of an object's field"),
+    key(
+        "stress",
+        "\"#FFF1BF\"",
+        "the background colour of the items that a figure highlights with its option `stress`",
+    ),
+    key("heat", "\"#0B5394\"", "the colour of the darkest cell of a heatmap"),
+    key("command", "\"#4A5663\"", "the colour of a command in detailed timelines and waterfall charts"),
+    key(
+        "request",
+        "\"#A79BE8\"",
+        "the colour of a request to the API server in detailed timelines and waterfall charts",
+    ),
+    key("write", "\"#4B3A9E\"", "the colour of a write to etcd in detailed timelines and waterfall charts"),
+    key("reconcile", "\"#9A6A3A\"", "the colour of a controller's work in detailed timelines and waterfall charts"),
+    key("decision", "\"#9DB52B\"", "the colour of a scheduling decision in detailed timelines and waterfall charts"),
+    key("leader", "\"#8593A1\"", "the colour of the etcd leader in detailed timelines and waterfall charts"),
 ];
 
 const CONTROL_PLANE: &[Key] = &[
-    key("name", "\"controlplane\"", "name of the first control plane node (default: the installer's)"),
-    key("tainted", "false", "whether a taint keeps other pods away from it"),
+    key(
+        "name",
+        "\"controlplane\"",
+        "the name of the first control plane node (default: the name that the installer in `like` gives it)",
+    ),
+    key("tainted", "false", "whether the control plane node has a taint that keeps ordinary pods off it"),
 ];
 
 /// A table whose keys are fixed.

@@ -19,28 +19,47 @@ const MAX_SEATS: u64 = 1_000_000;
 const MIN_INTERVAL: Duration = Duration::from_millis(200);
 
 pub const SIZE: &[Key] = &[
-    key("cpu", "4", "cores of each API server (default: 4 up to 50 nodes, and more in larger clusters)"),
-    key("memory", "\"8Gi\"", "it is killed when it needs more (default: 4Gi for each default core, plus its objects)"),
+    key(
+        "cpu",
+        "4",
+        "the number of cores of each API server (default: 4 for up to 50 nodes, and more in larger clusters)",
+    ),
+    key(
+        "memory",
+        "\"8Gi\"",
+        "the memory of each API server. A server that needs more is killed (default: 4Gi times the default number of \
+         cores, plus the memory for the stored objects)",
+    ),
     key(
         "seats",
         "600",
-        "the sum of `--max-requests-inflight` and `--max-mutating-requests-inflight` (default: 600 up to 500 nodes)",
+        "the server's concurrency limit in API Priority and Fairness, which is the sum of `--max-requests-inflight` \
+         and `--max-mutating-requests-inflight` (default: 600 for up to 500 nodes)",
     ),
     key(
         "start",
         "\"2s\"",
-        "time for which a restarted server refuses connections (default 0s: they wait for the 1.8 s of its start)",
+        "how long a restarted API server refuses connections. With the default, 0s, clients are not refused, but wait \
+         for the 1.8 s that the server needs to start",
     ),
 ];
 
 pub const CLIENTS: &[Key] = &[
-    key("watch", "\"pods\"", "the resource of which each pod keeps a cache, as an informer does"),
-    key("list", "\"pods\"", "the resource that each pod lists again and again, in one piece"),
-    key("every", "\"30s\"", "with `list`: the time from the start of one list to that of the next (default 30s)"),
-    key("namespace", "\"shop\"", "only objects of this namespace (default: all)"),
-    key("selector", "\"app=web\"", "only objects with these labels"),
-    key("own_node", "true", "only the pods of the client's own node, by the field `spec.nodeName`"),
-    key("protobuf", "true", "the client asks for protobuf instead of JSON"),
+    key("watch", "\"pods\"", "the resource that each pod watches and caches, as an informer does"),
+    key("list", "\"pods\"", "the resource that each pod lists repeatedly, without pagination"),
+    key(
+        "every",
+        "\"30s\"",
+        "with `list`, the time from the start of one list request to the start of the next (default 30s)",
+    ),
+    key("namespace", "\"shop\"", "requests only the objects in this namespace (default: all namespaces)"),
+    key("selector", "\"app=web\"", "requests only the objects that have these labels"),
+    key(
+        "own_node",
+        "true",
+        "requests only the pods on the client's own node, with a field selector on `spec.nodeName`",
+    ),
+    key("protobuf", "true", "whether the client asks for protobuf instead of JSON"),
 ];
 
 fn map_of<'a>(value: &'a Value, place: &str, example: &str, keys: &[Key]) -> Result<&'a Map<String, Value>, String> {

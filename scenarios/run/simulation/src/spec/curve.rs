@@ -15,22 +15,47 @@ use crate::number::with_commas;
 
 /// Keys of the map that names a file of samples.
 pub const FILE: &[Key] = &[
-    key("file", "\"cpu.csv\"", "a CSV file, or the JSON result of a Prometheus query, in the script's folder"),
-    key("column", "\"web\"", "the column or series: its name, labels such as `pod=web-1`, or a part of its name"),
-    key("series", "\"pod=web-1\"", "the same as `column`"),
-    key("sum", "true", "adds up all series, or all that `column` fits"),
-    key("times", "1.5", "a factor for all values (default 1)"),
-    key("start", "\"9h\"", "the time of the file at which to begin, or a duration since its first time"),
-    key("decimal", "\",\"", "the decimal mark, if no number of the file shows it"),
-    key("unit", "\"millicores\"", "the unit of plain numbers, whatever their heading says"),
+    key("file", "\"cpu.csv\"", "a file in the script's folder: a CSV file, or the JSON result of a Prometheus query"),
+    key(
+        "column",
+        "\"web\"",
+        "the column or series to read. Give its name, a part of its name, or labels such as `pod=web-1`",
+    ),
+    key("series", "\"pod=web-1\"", "another name for the key `column`"),
+    key("sum", "true", "adds up all series in the file, or all series that match `column`"),
+    key("times", "1.5", "a factor by which all values are multiplied (default 1)"),
+    key(
+        "start",
+        "\"9h\"",
+        "where to start reading: a timestamp in the file, or a duration after the file's first timestamp",
+    ),
+    key("decimal", "\",\"", "the decimal separator. You need this key only if the numbers in the file are ambiguous"),
+    key(
+        "unit",
+        "\"millicores\"",
+        "the unit of numbers that have no unit of their own. It overrides a unit in the column's heading",
+    ),
     key(
         "time_unit",
         "\"min\"",
-        "the unit of times that are plain numbers; `\"spreadsheet\"` for a spreadsheet's dates",
+        "the unit of times that are plain numbers. Use `\"spreadsheet\"` for the date numbers of a spreadsheet",
     ),
-    key("labels", "[\"code\"]", "the columns that name a series; all other columns of numbers are values"),
-    key("counter", "true", "`true` reads the growth of a counter per second, `false` the values as they are"),
-    key("max_gap", "\"1h\"", "with `sum`: in a longer gap a series counts as 0 (default 5m, or 1.5 of its steps)"),
+    key(
+        "labels",
+        "[\"code\"]",
+        "the columns that are labels, which identify a series. All other columns of numbers are read as values",
+    ),
+    key(
+        "counter",
+        "true",
+        "`true` treats the values as a counter and reads its increase per second. `false` reads the values as they are",
+    ),
+    key(
+        "max_gap",
+        "\"1h\"",
+        "with `sum`, a series is treated as 0 during any gap between its samples that is longer than this (default: \
+         5m, or 1.5 times the series' usual interval if that is longer)",
+    ),
 ];
 
 /// An amount over time.

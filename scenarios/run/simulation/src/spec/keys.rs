@@ -39,171 +39,220 @@ pub const CLUSTER: &[Key] = &[
     key(
         "like",
         "\"kind\"",
-        "the installer whose clusters this one resembles: `\"kind\"`, `\"kubeadm\"` or `\"minikube\"`. The control plane then has \
-            nodes and pods of its own, and the cluster is two minutes old; see [Clusters like kind's](../guides/clusters.md). \
-            Without it, `kube-system` is empty",
+        "makes the cluster [resemble one from an installer](../guides/clusters.md): `\"kind\"`, `\"kubeadm\"` or \
+         `\"minikube\"`. The control plane then has its own nodes and pods, and the cluster is two minutes old at the \
+         start. Without this key, `kube-system` is empty",
     ),
     key(
         "control_plane",
         "#{ name: \"controlplane\" }",
-        "with `like`: the `name` of the first control plane node (default: the installer's); `tainted: false` lets it run \
-            any pod",
+        "options for the control plane of a cluster with `like`. `name` is the name of the first control plane node \
+         (default: the name that the installer gives it). `#{ tainted: false }` lets any pod run on that node",
     ),
     key(
         "nodes",
         "5",
-        "number of nodes (default 3), named `worker-1`, `worker-2` …; or a list with a map for each node, see below. With \
-            `like` it counts the workers, whose names are the installer's (default 2 for kubeadm, else 0)",
+        "the number of nodes (default 3), which are named `worker-1`, `worker-2` and so on. Or a list with one map for \
+         each node (see below). With `like`, this is the number of workers (by default 2 for kubeadm, otherwise 0), \
+         and they are named as the installer names them",
     ),
-    key("cpu", "\"2\"", "the cores of each of these nodes, unless it has its own"),
-    key("memory", "\"4Gi\"", "the memory of each of these nodes, unless it has its own"),
-    key("api_server", "#{ cpu: 4 }", "cores, memory and seats of each API server; see [`api_server`](#api_server)"),
+    key("cpu", "\"2\"", "the number of cores of each node in `nodes` that does not set its own `cpu`"),
+    key("memory", "\"4Gi\"", "the memory of each node in `nodes` that does not set its own `memory`"),
+    key(
+        "api_server",
+        "#{ cpu: 4 }",
+        "the cores, memory and concurrency limit of each API server. See [`api_server`](#api_server)",
+    ),
     key(
         "from",
         "\"dump.json\"",
-        "a file or folder with a saved cluster, or a list of them; the script starts at the time of saving. \
-            [Start from your cluster](../guides/import.md) shows how to save one",
+        "starts from a saved cluster (a dump of a real cluster): a file, a folder, or a list of them. The simulation \
+         starts at the time when the cluster was saved. [Start from your cluster](../guides/import.md) shows how to \
+         save one",
     ),
     key(
         "placement",
         "\"new\"",
-        "for pods of the saved cluster: `\"keep\"` (default) leaves them on their nodes, `\"new\"` lets the scheduler place \
-            them",
+        "where the pods of a saved cluster run: `\"keep\"` (default) leaves them on their nodes, and `\"new\"` lets \
+         the scheduler place them again",
     ),
     key(
         "stand_ins",
         "false",
-        "leaves out the stand-ins for operators, readiness gates and other schedulers of the saved cluster",
+        "`false` turns off the simple controllers with which wavetank imitates the operators, readiness gates and \
+         additional schedulers of a saved cluster",
     ),
     manifests::DERIVE,
     manifests::NAMESPACE,
     manifests::POOLS,
     OPERATORS,
-    key("etcd", "3", "members of etcd: 1 (default), 3, 5 or 7; or a map with its flags, see below"),
+    key("etcd", "3", "the number of etcd members: 1 (default), 3, 5 or 7. Or a map of etcd options (see below)"),
     key(
         "only",
         "\"etcd\"",
-        "runs only etcd, for use with `etcdctl`; `\"api-server\"` adds the API server, without controllers, scheduler and nodes",
+        "runs only a part of the control plane. `\"etcd\"` runs only etcd, for use with `etcdctl`. `\"api-server\"` \
+         runs etcd and the API server, without controllers, scheduler or nodes",
     ),
     key(
         "supervised",
         "false",
-        "whether a process that has exited is restarted, as the kubelet does with static pods (default true)",
+        "whether a process that has exited is restarted automatically, as the kubelet does with static pods (default \
+         true)",
     ),
-    key("profile", "\"production\"", "latencies: `laptop` (default), `production` or `slow-disk`"),
-    key("seed", "7", "seed of all random values: latencies, names, ties (default 1)"),
+    key(
+        "profile",
+        "\"production\"",
+        "the latency profile, which sets how long each simulated step takes: `laptop` (default), `production` or \
+         `slow-disk`",
+    ),
+    key(
+        "seed",
+        "7",
+        "the seed that determines all random choices, such as latencies, generated names and the choice between equal \
+         nodes (default 1)",
+    ),
     key(
         "node_ties",
         "\"random\"",
-        "which of the nodes with the highest score a scheduler takes: `\"order\"`, by its order of nodes (default), or \
-            `\"random\"`, by the seed",
+        "how the scheduler chooses among nodes that share the highest score. `\"order\"` (default) follows the order \
+         of the scheduler's list of nodes. `\"random\"` makes a random choice, which depends on the seed",
     ),
     key(
         "eviction_order",
         "\"random\"",
-        "the order in which the evictions of `kubectl drain` arrive: `\"fixed\"` (default), or `\"random\"`, by the seed",
+        "the order in which the evictions of `kubectl drain` reach the API server: `\"fixed\"` (default), or \
+         `\"random\"`, which depends on the seed",
     ),
-    key("shuffle_ties", "3", "shuffles simultaneous events with this seed (default: they have a fixed order)"),
-    key("kubelet", "#{ pull: \"2s\" }", "times of the kubelets that differ from the profile, see below"),
+    key(
+        "shuffle_ties",
+        "3",
+        "a seed for shuffling the order of simulated events that happen at the same instant (default: such events have \
+         a fixed order)",
+    ),
+    key(
+        "kubelet",
+        "#{ pull: \"2s\" }",
+        "options for all kubelets: their configuration, and durations that override the latency profile (see below)",
+    ),
     key(
         "image_sizes",
         "#{ \"nginx:1.25\": \"190M\", \"shop/api\": \"900M\" }",
-        "sizes of images, by name with a tag or for all tags of a repository (default: slightly above 50Mi)",
+        "the sizes of container images. A name without a tag applies to all tags (default: slightly more than 50Mi)",
     ),
     key(
         "images",
         "#{ \"shop/api\": #{ ports: [8080], pages: \"hello\" } }",
-        "what your own images run: a file in the script's folder such as `\"images.yaml\"`, the YAML text itself, or a map, see \
-            below",
+        "descriptions of how your own container images behave: a file in the script's folder such as \
+         `\"images.yaml\"`, a YAML string, or a map (see below)",
     ),
-    key("storage", "#{ provisioning: \"10s\" }", "provisioning of volumes, see below"),
+    key("storage", "#{ provisioning: \"10s\" }", "options for the provisioning of volumes (see below)"),
     key(
         "scheduler",
         "#{ percentageOfNodesToScore: 100 }",
-        "the scheduler's KubeSchedulerConfiguration: a file in the script's folder such as `\"packing.yaml\"`, the YAML text \
-            itself, or a map of its fields, in which `apiVersion` and `kind` are optional. Profiles, plugins with their weights \
-            and `pluginConfig`, `percentageOfNodesToScore`, back-off, client limits and `leaderElection` are supported; extenders are \
-            not supported, and addresses have no effect",
+        "the scheduler's KubeSchedulerConfiguration: a file in the script's folder such as `\"packing.yaml\"`, a YAML \
+         string, or a map of its fields, in which `apiVersion` and `kind` are optional. wavetank supports profiles, \
+         plugins with their weights and `pluginConfig`, `percentageOfNodesToScore`, back-off, client limits and \
+         `leaderElection`. Extenders are not supported, and addresses have no effect",
     ),
     key(
         "schedulers",
         "2",
-        "replicas of `kube-scheduler` (default 1), named `kube-scheduler-0`, `kube-scheduler-1` …, of which one leads; or a \
-            list with a map for each additional scheduler, see below",
+        "the number of replicas of `kube-scheduler` (default 1). They are named `kube-scheduler-0`, `kube-scheduler-1` \
+         and so on, and one of them is the leader. Or a list with one map for each additional scheduler (see below)",
     ),
     key(
         "controller_managers",
         "2",
-        "replicas of the controller manager (default 1), named `kube-controller-manager-0` …, of which one leads",
+        "the number of replicas of the controller manager (default 1). They are named `kube-controller-manager-0` and \
+         so on, and one of them is the leader",
     ),
     key(
         "api_servers",
         "3",
-        "API servers behind a load balancer (default 1), named `kube-apiserver-0` …; each has its own watch cache, and each \
-            client is connected to one of them",
+        "the number of API servers behind a load balancer (default 1). They are named `kube-apiserver-0` and so on. \
+         Each server has its own watch cache, and each client is connected to one server",
     ),
     key(
         "metrics_server",
         "true",
-        "whether there is a metrics server (default false), which a HorizontalPodAutoscaler needs; set the usage of pods with \
-            `demand`. `#{ resolution: \"30s\" }` sets how often it queries the kubelets (default 15s); with `#{ installed: false }` it \
-            answers once a manifest has added its Service and pods",
+        "whether the cluster has a metrics server (default false), which a HorizontalPodAutoscaler needs. Set the \
+         usage of pods with the script function `demand`. `#{ resolution: \"30s\" }` sets how often the metrics server \
+         queries the kubelets (default 15s). With `#{ installed: false }`, it answers only after you have applied a \
+         manifest with its Service and pods",
     ),
     key(
         "autoscaler",
         "true",
-        "whether the cluster autoscaler adds and removes nodes (default false), or a map with its settings, see below and \
-            [the guide](../guides/autoscaler.md)",
+        "whether the [cluster autoscaler](../guides/autoscaler.md) adds and removes nodes (default false). Or a map of \
+         its options (see below)",
     ),
     key(
         "karpenter",
         "true",
-        "whether [Karpenter](karpenter.md) adds and removes nodes (default false), or a map with its settings, see below",
+        "whether [Karpenter](karpenter.md) adds and removes nodes (default false). Or a map of its options (see below)",
     ),
     key(
         "load_balancers",
         "true",
-        "whether Services of type `LoadBalancer` get an external address, as from a cloud (default false)",
+        "whether Services of type `LoadBalancer` get an external address, as they do in a cloud (default false)",
     ),
-    key("kube_proxy", "true", "whether every node has a kube-proxy (default: those that `traffic` uses)"),
-    key("network", "#{ pod_addresses: 61 }", "policies, addresses and limits of the pod network, see below"),
+    key(
+        "kube_proxy",
+        "true",
+        "whether every node runs a kube-proxy (default: only the nodes that the requests of `traffic` pass through)",
+    ),
+    key(
+        "network",
+        "#{ pod_addresses: 61 }",
+        "options for the pod network, such as NetworkPolicy enforcement and address limits (see below)",
+    ),
     key(
         "date",
         "\"2026-12-24T09:00:00Z\"",
-        "what the calendar shows when the cluster is switched on, a few seconds before the script begins (default: \
-            the first of January 2026, or the time at which the cluster of `from` was saved)",
+        "the simulated date and time at which the cluster is switched on, a few seconds before the script begins \
+         (default: 1 January 2026, or the time at which the cluster in `from` was saved)",
     ),
     key(
         "outcomes_only",
         "true",
-        "whether heartbeats and routine Events are left out while nothing depends on them, which makes long runs \
-            faster (default false): see [Outcomes only](../internals/outcomes-only.md)",
+        "whether wavetank skips heartbeats and routine Events while nothing depends on them, which makes long runs \
+         faster (default false). See [Outcomes only](../internals/outcomes-only.md)",
     ),
     key(
         "every_renewal",
         "true",
-        "whether each step of each lease renewal is simulated, also while nothing is wrong (default false): see \
-            [API server](../internals/api-server.md#lease-renewals)",
+        "whether wavetank simulates every step of every lease renewal, even while the cluster is healthy (default \
+         false). See [API server](../internals/api-server.md#lease-renewals)",
     ),
     key(
         "trace",
         "\"fingerprint\"",
-        "`\"full\"` (default), or `\"fingerprint\"` for large clusters: only marks, commands and faults are kept, so \
-            timelines show nothing else and there is no `explain`",
+        "how much of the trace, the log of every simulated step, is kept. `\"full\"` (default) keeps everything. \
+         `\"fingerprint\"` is for large clusters, and keeps only marks, commands and faults. Timelines then show only \
+         those, and `explain` does not work",
     ),
 ];
 
 /// Keys of an entry of `schedulers`.
 pub const SCHEDULER: &[Key] = &[
-    key("name", "\"my-scheduler\"", "name of the process; `\"kube-scheduler\"` is the one that every cluster has"),
+    key(
+        "name",
+        "\"my-scheduler\"",
+        "the name of the scheduler's process. `\"kube-scheduler\"` is the default scheduler, which every cluster has",
+    ),
     key(
         "configuration",
         "#{ profiles: [#{ schedulerName: \"my-scheduler\" }] }",
-        "its KubeSchedulerConfiguration, given as for `scheduler`. It handles the pods that name one of its profiles. Its lease is \
-            `leaderElection.resourceName` in `kube-system`; with the default, `kube-scheduler`, it competes with the other \
-            schedulers for that lease, and only one of them works",
+        "this scheduler's KubeSchedulerConfiguration, in the same forms as the cluster's key `scheduler`. The \
+         scheduler handles the pods whose `schedulerName` is one of its profiles. `leaderElection.resourceName` names \
+         its Lease in `kube-system`. With the default name, `kube-scheduler`, it competes with the other schedulers \
+         for one Lease, so only one of them is active",
     ),
-    key("replicas", "2", "number of processes (default 1), named `my-scheduler-0` …; one leads"),
+    key(
+        "replicas",
+        "2",
+        "the number of replicas (default 1). They are named `my-scheduler-0` and so on, and one of them is the leader",
+    ),
 ];
 
 /// Keys of `controller`, except for `reconcile`.
@@ -211,26 +260,32 @@ pub const CONTROLLER: &[Key] = &[
     key(
         "watch",
         "[\"pods\"]",
-        "the kind whose objects are reconciled, or a list of kinds; instead of a kind, a map such as `#{ kind: \"pods\", labels: \"app=web\", \
-            fields: \"spec.nodeName=worker-1\" }`",
+        "the kind of object to reconcile, or a list of kinds. To watch only some objects, write a map instead of a \
+         kind, such as `#{ kind: \"pods\", labels: \"app=web\", fields: \"spec.nodeName=worker-1\" }`",
     ),
     key(
         "owns",
         "[\"configmaps\"]",
-        "kinds whose objects are owned by those of the first kind in `watch`: a change adds the owner to the queue",
+        "kinds whose objects are owned by objects of the first kind in `watch`. When an owned object changes, its \
+         owner is added to the work queue",
     ),
-    key("reads", "[\"nodes\"]", "kinds that are cached but not reconciled"),
-    key("namespace", "\"shop\"", "the only namespace that is watched (default: all)"),
+    key("reads", "[\"nodes\"]", "other kinds that the controller keeps in its cache but does not reconcile"),
+    key("namespace", "\"shop\"", "watches only this namespace (default: all namespaces)"),
     key("workers", "4", "how many keys are reconciled at the same time (default 1)"),
-    key("resync", "\"10m\"", "how often all objects are reconciled again (default: never)"),
-    key("state", "#{ seen: 0 }", "initial value of `this` when the process starts (default `#{}`)"),
-    key("qps", "5", "requests per second (default 20; 0 means no limit)"),
-    key("burst", "10", "requests at once (default 30)"),
-    key("replicas", "2", "processes (default 1), named `controller/NAME-0` …; one leads"),
+    key("resync", "\"10m\"", "the interval at which all objects are reconciled again (default: never)"),
+    key("state", "#{ seen: 0 }", "the value of `this` in `reconcile` when the process starts (default `#{}`)"),
+    key("qps", "5", "the controller's rate limit, in requests per second (default 20). 0 means no limit"),
+    key("burst", "10", "how many requests the controller may send in a burst above that rate (default 30)"),
+    key(
+        "replicas",
+        "2",
+        "the number of replicas (default 1). They are named `controller/NAME-0` and so on, and one of them is the \
+         leader",
+    ),
     key(
         "leader_election",
         "true",
-        "whether a process must become leader before it works (default: if there are several)",
+        "whether a replica must become the leader before it reconciles (default: true if there are several replicas)",
     ),
 ];
 
@@ -243,38 +298,54 @@ pub const WATCH: &[Key] = &[
 
 /// Keys of `scheduler_plugin`, except for its functions.
 pub const PLUGIN: &[Key] = &[
-    key("weight", "2", "factor for the scores (default 1)"),
-    key("profile", "\"default-scheduler\"", "the profile to which it is added (default: all)"),
-    key("scheduler", "\"my-scheduler\"", "the scheduler to which it is added (default: all)"),
+    key("weight", "2", "the factor by which the plugin's scores are multiplied (default 1)"),
+    key(
+        "profile",
+        "\"default-scheduler\"",
+        "the scheduler profile to which the plugin is added (default: all profiles)",
+    ),
+    key("scheduler", "\"my-scheduler\"", "the scheduler to which the plugin is added (default: all schedulers)"),
 ];
 
 /// Keys of `webhook`, except for `admit`.
 pub const WEBHOOK: &[Key] = &[
-    key("kind", "\"mutating\"", "`\"mutating\"` or `\"validating\"` (default)"),
+    key("kind", "\"mutating\"", "the kind of webhook: `\"mutating\"` or `\"validating\"` (default)"),
     key(
         "rules",
         "[#{ resources: [\"pods\"] }]",
-        "the requests for which it is called: maps with `resources`, `operations` (default `[\"CREATE\"]`) and `api_groups` (default all)",
+        "the requests for which the webhook is called. Each rule is a map with `resources`, `operations` (default \
+         `[\"CREATE\"]`) and `api_groups` (default: all groups)",
     ),
-    key("namespaces", "[\"shop\"]", "only in these namespaces"),
+    key("namespaces", "[\"shop\"]", "calls the webhook only for requests in these namespaces"),
     key(
         "namespace_selector",
         "#{ injection: \"on\" }",
-        "only in namespaces with these labels (or a whole label selector)",
+        "calls the webhook only in namespaces that have these labels. You can also give a complete label selector",
     ),
-    key("object_selector", "#{ app: \"web\" }", "only objects with these labels (or a whole label selector)"),
-    key("failure_policy", "\"Ignore\"", "whether a request fails with the call: `\"Fail\"` (default) or `\"Ignore\"`"),
-    key("timeout", "\"5s\"", "how long the API server waits for the answer (default 10s, at most 30s)"),
+    key(
+        "object_selector",
+        "#{ app: \"web\" }",
+        "calls the webhook only for objects that have these labels. You can also give a complete label selector",
+    ),
+    key(
+        "failure_policy",
+        "\"Ignore\"",
+        "what happens to a request if the call to the webhook fails: `\"Fail\"` (default) rejects the request, and \
+         `\"Ignore\"` lets it continue",
+    ),
+    key("timeout", "\"5s\"", "how long the API server waits for the webhook's response (default 10s, at most 30s)"),
     key(
         "latency",
         "\"20ms\"",
-        "time until it answers: constant, or `#{ median: \"15ms\", p90: \"30ms\" }`, which is the default",
+        "how long the webhook takes to respond: a constant duration, or a distribution (default `#{ median: \"15ms\", \
+         p90: \"30ms\" }`)",
     ),
-    key("side_effects", "\"NoneOnDryRun\"", "`\"None\"` (default) or `\"NoneOnDryRun\"`"),
+    key("side_effects", "\"NoneOnDryRun\"", "the webhook's `sideEffects`: `\"None\"` (default) or `\"NoneOnDryRun\"`"),
     key(
         "reinvocation_policy",
         "\"IfNeeded\"",
-        "whether it is called again when a later webhook has changed the object (default `\"Never\"`)",
+        "with `\"IfNeeded\"`, the webhook is called again if a later webhook has changed the object (default \
+         `\"Never\"`)",
     ),
 ];
 
@@ -287,23 +358,34 @@ pub const RULE: &[Key] = &[
 
 /// Keys of `etcd`.
 pub const ETCD: &[Key] = &[
-    key("members", "3", "members: 1 (default), 3, 5 or 7"),
-    key("quota", "\"8Gi\"", "size of the database above which etcd rejects writes (default 2Gi)"),
+    key("members", "3", "the number of etcd members: 1 (default), 3, 5 or 7"),
+    key("quota", "\"8Gi\"", "the size of the database above which etcd rejects writes (default 2Gi)"),
     key(
         "auto_compaction",
         "\"1h\"",
-        "history that etcd keeps when it compacts itself: a duration or a number of revisions (`1000`); default `\"off\"`, \
-            because the API server compacts etcd",
+        "turns on etcd's automatic compaction, and sets how much history it keeps: a duration, or a number of \
+         revisions such as `1000`. The default is `\"off\"`, because the API server compacts etcd",
     ),
     key(
         "compaction_interval",
         "\"1m\"",
-        "how often the API server compacts etcd (its `--etcd-compaction-interval`; default 5m, `\"0s\"` means never)",
+        "how often the API server compacts etcd, like its flag `--etcd-compaction-interval` (default 5m). `\"0s\"` \
+         means never",
     ),
-    key("heartbeat", "\"50ms\"", "interval of heartbeats (default 100ms)"),
-    key("election", "\"2s\"", "shortest time without a leader before an election (default 1s)"),
-    key("fsync", "\"45ms\"", "median duration of an fsync on the members' disks; the spread stays as in the profile"),
-    key("bandwidth", "\"20M\"", "bytes per second that the disks can write"),
+    key("heartbeat", "\"50ms\"", "the interval between the leader's heartbeats (default 100ms)"),
+    key(
+        "election",
+        "\"2s\"",
+        "the election timeout: the shortest time that a member waits without a leader before it starts an election \
+         (default 1s)",
+    ),
+    key(
+        "fsync",
+        "\"45ms\"",
+        "the median duration of an fsync on the members' disks. The variation around the median stays as in the \
+         latency profile",
+    ),
+    key("bandwidth", "\"20M\"", "how many bytes per second the members' disks can write"),
 ];
 
 /// Keys of the map given to `disk`.
@@ -312,257 +394,393 @@ pub const DISK: &[Key] =
 
 /// Keys of `metrics_server`.
 pub const METRICS_SERVER: &[Key] = &[
-    key("resolution", "\"30s\"", "interval of scrapes"),
+    key("resolution", "\"30s\"", "how often the metrics server queries the kubelets"),
     key(
         "installed",
         "false",
-        "whether its objects are there from the start (default true); else it answers once they are",
+        "whether the metrics server's Kubernetes objects exist from the start (default true). With `false`, it answers \
+         only after you have created them",
     ),
 ];
 
 /// Keys of the map given to `demand`.
 pub const DEMAND: &[Key] = &[
-    key("cpu", "\"1500m\"", "CPU that the ready pods share equally, each up to its limit"),
-    key("cpu_per_pod", "\"20m\"", "CPU that each of its running pods uses in addition"),
-    key("memory", "\"2Gi\"", "memory that its ready pods share"),
-    key("memory_per_pod", "\"64Mi\"", "memory that each of its running pods uses in addition"),
-    key("shape", "\"steps\"", "interpolation between points or samples: `\"linear\"` (default) or `\"steps\"`"),
-    key("repeat", "\"8m\"", "period after which tables and files start over, at least 1s"),
+    key(
+        "cpu",
+        "\"1500m\"",
+        "the total CPU use, which is divided equally among the ready pods. Each pod uses at most its limit",
+    ),
+    key("cpu_per_pod", "\"20m\"", "the CPU that each running pod uses in addition to its share of `cpu`"),
+    key("memory", "\"2Gi\"", "the total memory use, which is divided among the ready pods"),
+    key("memory_per_pod", "\"64Mi\"", "the memory that each running pod uses in addition to its share of `memory`"),
+    key(
+        "shape",
+        "\"steps\"",
+        "how the value changes between two points or samples: `\"linear\"` (default) or in `\"steps\"`",
+    ),
+    key(
+        "repeat",
+        "\"8m\"",
+        "the period after which a list of points or a file starts again from its beginning (at least 1s)",
+    ),
 ];
 
 /// Keys of the map given to `load`.
 pub const LOAD: &[Key] = &[
-    key("rate", "20", "writes per second (default 10)"),
-    key("size", "\"256Ki\"", "size of each ConfigMap (default 16Ki, at most 1Mi)"),
-    key("objects", "50", "number of ConfigMaps, written in turn (default 100)"),
-    key("name", "\"noise\"", "their name, followed by `-0`, `-1` … (default `load`)"),
-    key("namespace", "\"shop\"", "their namespace (default `default`)"),
-    key("at_once", "5", "maximum number of writes in flight, one for each object at most (default 10)"),
+    key("rate", "20", "the number of writes per second (default 10)"),
+    key("size", "\"256Ki\"", "the size of each ConfigMap (default 16Ki, at most 1Mi)"),
+    key("objects", "50", "the number of ConfigMaps, which are written in turn (default 100)"),
+    key(
+        "name",
+        "\"noise\"",
+        "the start of the ConfigMaps' names, to which `-0`, `-1` and so on are appended (default `load`)",
+    ),
+    key("namespace", "\"shop\"", "the namespace of the ConfigMaps (default `default`)"),
+    key(
+        "at_once",
+        "5",
+        "the maximum number of writes in flight (default 10). Each ConfigMap has at most one write in flight",
+    ),
     key(
         "user",
         "\"system:serviceaccount:shop:operator\"",
-        "who writes, and needs a role for it (default: the administrator, who is exempt from priority and fairness)",
+        "the user who sends the writes, and who needs a role that allows them (default: the administrator, who is \
+         exempt from API Priority and Fairness)",
     ),
 ];
 
 /// Keys of the map given to `traffic`.
 pub const TRAFFIC: &[Key] = &[
-    key("rps", "50", "requests per second (default 10): a number, or a table or a file as for `demand`"),
-    key("shape", "\"steps\"", "as for `demand`"),
-    key("repeat", "\"8m\"", "as for `demand`"),
-    key("arrivals", "\"even\"", "how they are spread over time: `\"poisson\"` (default) or `\"even\"`"),
+    key(
+        "rps",
+        "50",
+        "the number of requests per second (default 10). For a rate that changes over time, give a list of points or a \
+         file, as for [`demand`](#demand)",
+    ),
+    key("shape", "\"steps\"", "how `rps` changes between two points: `\"linear\"` (default) or in `\"steps\"`"),
+    key("repeat", "\"8m\"", "the period after which the points or the file in `rps` start again from the beginning"),
+    key(
+        "arrivals",
+        "\"even\"",
+        "how the requests are spread over time: randomly with `\"poisson\"` (default), or at equal intervals with \
+         `\"even\"`",
+    ),
     key(
         "from",
         "\"worker-1\"",
-        "the clients' nodes (default: all), their pods (`\"deployment/shop\"`), or `\"outside\"`",
+        "where the clients are: on the named nodes (default: all nodes), in pods such as `\"deployment/shop\"`, or \
+         `\"outside\"` the cluster",
     ),
-    key("via", "\"worker-1\"", "nodes whose node ports are used from outside (default: the load balancer's, or all)"),
-    key("dns", "#{ cache: \"0s\" }", "the lookup before each new connection inside the cluster; `false` for none"),
-    key("port", "80", "name or number of a port of the Service (default: its first)"),
-    key("latency", "\"2ms\"", "between client and pod, one way (default 1ms); written like `service_time`"),
+    key(
+        "via",
+        "\"worker-1\"",
+        "with `from: \"outside\"`, the nodes whose node ports receive the requests (default: the nodes that the load \
+         balancer uses, or all nodes)",
+    ),
+    key(
+        "dns",
+        "#{ cache: \"0s\" }",
+        "options for the DNS lookup that a client inside the cluster makes before each new connection. `false` turns \
+         the lookups off",
+    ),
+    key("port", "80", "the name or number of the Service's port (default: its first port)"),
+    key(
+        "latency",
+        "\"2ms\"",
+        "the one-way network latency between the client and the pod (default 1ms), in the same forms as `service_time`",
+    ),
     key(
         "service_time",
         "#{ median: \"30ms\", p90: \"80ms\" }",
-        "time in the pod (default 30ms): a duration, `median` and `p90`, or `mean`",
+        "how long a pod takes to handle one request (default 30ms): a constant duration, a map with `median` and \
+         `p90`, or a map with `mean`",
     ),
     key(
         "cpu",
         "\"5ms\"",
-        "the part of that time in which a request computes, written like it; if it is longer, it counts (default: [a \
-            guess](resources.md#requests-without-cpu), which reaches no limit)",
+        "the CPU time of one request, in the same forms as `service_time`. It is a part of `service_time`, but if it \
+         is longer, the request takes this longer time (default: [an estimate](resources.md#requests-without-cpu) that \
+         never reaches a CPU limit)",
     ),
-    key("memory", "\"1Mi\"", "memory that a request holds while it waits in a pod (default: none)"),
-    key("concurrency", "8", "requests that a pod handles at the same time (default 8)"),
-    key("queue", "100", "requests that can wait in a pod (default 100)"),
-    key("timeout", "\"1s\"", "time limit of each attempt (default 1s)"),
-    key("retries", "1", "attempts after the first, without a delay (default 0)"),
+    key("memory", "\"1Mi\"", "the memory that one request uses while it waits in a pod (default: none)"),
+    key("concurrency", "8", "how many requests a pod handles at the same time (default 8)"),
+    key("queue", "100", "how many requests can wait in a pod's queue (default 100)"),
+    key("timeout", "\"1s\"", "how long the client waits for the response to each attempt (default 1s)"),
+    key("retries", "1", "how many times the client retries a failed request, without a delay (default 0)"),
     key(
         "keep_alive",
         "true",
-        "connections that the clients of a node keep open; `true` means 10 (default: one for each request)",
+        "how many connections the clients on each node keep open. `true` means 10 (default: each request opens a new \
+         connection)",
     ),
-    key("name", "\"users\"", "its name (default: that of the Service)"),
+    key(
+        "name",
+        "\"users\"",
+        "the name of this traffic in the transcript and in reports (default: the name of the Service)",
+    ),
 ];
 
 /// Keys of an entry of `nodes`.
 pub const NODE: &[Key] = &[
-    key("name", "\"db-1\"", "its name (default `worker-N`, N its place in the list)"),
-    key("cpu", "\"8\"", "CPUs (default 4)"),
-    key("memory", "\"32Gi\"", "memory (default 8Gi)"),
-    key("pods", "250", "maximum number of pods (default 110)"),
-    key("ephemeral-storage", "\"500Gi\"", "local disk for pods (default 100Gi); simulated programs can fill it"),
-    key("labels", "#{ disk: \"ssd\" }", "labels in addition to those that every kubelet sets"),
-    key("taints", "[\"dedicated=gpu:NoSchedule\"]", "taints, as `kubectl taint` takes them"),
+    key("name", "\"db-1\"", "the name of the node (default `worker-N`, where N is the node's position in the list)"),
+    key("cpu", "\"8\"", "the node's number of CPUs (default 4)"),
+    key("memory", "\"32Gi\"", "the node's memory (default 8Gi)"),
+    key("pods", "250", "the maximum number of pods on the node (default 110)"),
+    key(
+        "ephemeral-storage",
+        "\"500Gi\"",
+        "the local disk space for pods (default 100Gi). Simulated programs can fill it",
+    ),
+    key("labels", "#{ disk: \"ssd\" }", "the node's labels, in addition to the labels that every kubelet sets"),
+    key("taints", "[\"dedicated=gpu:NoSchedule\"]", "the node's taints, written as for `kubectl taint`"),
     key(
         "images",
         "[\"nginx:1.25\", #{ name: \"model:1\", size: \"2Gi\" }]",
-        "images that are present from the start; the default size is 50Mi",
+        "the images that are already on the node at the start. An image without a `size` has 50Mi",
     ),
-    key("resources", "#{ \"nvidia.com/gpu\": 2 }", "extended resources"),
-    key("volume_limits", "#{ \"ebs.csi.aws.com\": 25 }", "attach limits: maximum number of volumes, by CSI driver"),
+    key("resources", "#{ \"nvidia.com/gpu\": 2 }", "the node's extended resources, such as GPUs"),
+    key(
+        "volume_limits",
+        "#{ \"ebs.csi.aws.com\": 25 }",
+        "the maximum number of volumes that can be attached to the node, for each CSI driver",
+    ),
     key(
         "disk",
         "\"40Gi\"",
-        "size of the disk for images, logs and volumes. If it is set, disk usage is simulated: when the disk fills up, images are \
-            deleted and, if that is not enough, pods are evicted",
+        "the size of the node's disk for images, logs and volumes. If you set it, wavetank simulates disk usage: when \
+         the disk fills up, the kubelet deletes images, and evicts pods if that is not enough",
     ),
 ];
 
 /// Keys of an entry of a node's `images`.
 pub const IMAGE: &[Key] = &[
-    key("name", "\"model:1\"", "the image; without a tag it is `latest`"),
-    key("size", "\"2Gi\"", "its size (default 50Mi)"),
+    key("name", "\"model:1\"", "the name of an image that is already on the node. Without a tag, the tag is `latest`"),
+    key("size", "\"2Gi\"", "the size of the image (default 50Mi)"),
 ];
 
 /// Keys of an entry of `images`.
 pub const IMAGE_PROGRAM: &[Key] = &[
-    key("like", "\"nginx\"", "a known image that says what this one leaves out"),
+    key(
+        "like",
+        "\"nginx\"",
+        "an image that wavetank already knows. Its behaviour applies wherever this description says nothing",
+    ),
     key(
         "base",
         "\"alpine\"",
-        "the distribution, which brings a shell and tools: alpine, busybox, debian, ubuntu, redhat",
+        "the Linux distribution of the image, which provides a shell and tools: `alpine`, `busybox`, `debian`, \
+         `ubuntu` or `redhat`",
     ),
-    key("entrypoint", "[\"/app/server\"]", "what is started; `args` of a container follow"),
-    key("command", "[\"--port=8080\"]", "what follows if the container has no `args`"),
-    key("user", "\"1000\"", "name or number, also with a group: `\"1000:1000\"` (default root)"),
-    key("ports", "[8080]", "TCP ports at which it listens; all others are closed"),
+    key(
+        "entrypoint",
+        "[\"/app/server\"]",
+        "the program that the image starts, like `ENTRYPOINT` in a Dockerfile. The container's `args` are appended to \
+         it",
+    ),
+    key(
+        "command",
+        "[\"--port=8080\"]",
+        "the arguments that are appended to the entrypoint if the container has no `args`, like `CMD` in a Dockerfile",
+    ),
+    key(
+        "user",
+        "\"1000\"",
+        "the user that the program runs as: a name or a number, optionally with a group, as in `\"1000:1000\"` \
+         (default root)",
+    ),
+    key("ports", "[8080]", "the TCP ports on which the program listens. All other ports are closed"),
     key(
         "partial",
         "true",
-        "only `ports`, `pages`, `starts` and `stop` are described: its commands, files and user stay unknown",
+        "`true` means that this entry describes only the image's server, with `ports`, `pages`, `starts` and `stop`. \
+         The image's commands, files and user remain unknown to wavetank",
     ),
-    key("env", "#{ THEME: \"dark\" }", "environment variables"),
-    key("files", "#{ \"/etc/motd\": \"hi\" }", "files with their text"),
+    key("env", "#{ THEME: \"dark\" }", "the environment variables that the image sets"),
+    key("files", "#{ \"/etc/motd\": \"hi\" }", "files in the image, as a map from path to content"),
     key(
         "pages",
         "#{ \"/\": \"hello from {hostname}\", \"/health\": 503 }",
-        "replies by path: a text or a status; or one text for all paths. `{hostname}`, `{address}`, `{env:NAME}` and \
-            `{path}` are filled in",
+        "the program's HTTP responses: a map from each path to a body or a status code, or one body for all paths. In \
+         a body, wavetank fills in `{hostname}`, `{address}`, `{env:NAME}` and `{path}`",
     ),
-    key("log", "[\"starting\", \"5s: listening\"]", "what it prints, from its start on or after a time"),
+    key(
+        "log",
+        "[\"starting\", \"5s: listening\"]",
+        "the lines that the program prints when it starts. A line with a prefix such as `5s:` is printed that long \
+         after the start",
+    ),
     key(
         "creates",
         "#{ \"admin init\": [#{ apiVersion: \"v1\", kind: \"Secret\", metadata: #{ name: \"auth\" } }] }",
-        "objects by words of a command line: such a container creates those that do not exist, and ends",
+        "Kubernetes objects that the program creates. Each key is a part of a command line. A container whose command \
+         matches the key creates the listed objects that do not exist yet, and then exits",
     ),
-    key("pull", "\"works\"", "how its pull ends, whatever its name suggests: `\"works\"`, `\"fails\"` or `\"hangs\"`"),
-    key("probes", "\"apart\"", "whether probes wait behind requests: `\"queued\"` (default) or `\"apart\"`"),
-    key("starts", "\"5s\"", "how long it starts until it listens (default 0s)"),
+    key(
+        "pull",
+        "\"works\"",
+        "the result of pulling the image: `\"works\"`, `\"fails\"` or `\"hangs\"`. This overrides the result that \
+         wavetank would guess from the image's name",
+    ),
+    key(
+        "probes",
+        "\"apart\"",
+        "whether probes wait in the same queue as requests (`\"queued\"`, the default), or are answered separately \
+         (`\"apart\"`)",
+    ),
+    key("starts", "\"5s\"", "how long the program takes from its start until it accepts connections (default 0s)"),
     key(
         "stop",
         "\"2s exit 143\"",
-        "what SIGTERM does: the time until it ends, its exit code, or `\"never\"` (default `\"exit 0\"`)",
+        "how the program reacts to SIGTERM: how long it takes to exit, and with which exit code. `\"never\"` means \
+         that it ignores the signal (default `\"exit 0\"`)",
     ),
 ];
 
 /// Keys of `kubelet`.
 pub const KUBELET: &[Key] = &[
-    key("node_ready", "\"5s\"", "from the kubelet's start until its node is Ready"),
-    key("lease_renew", "\"20s\"", "interval at which the node's lease is renewed"),
-    key("status_check", "\"5s\"", "interval at which the node's status is checked"),
-    key("status_report", "\"1m\"", "longest time without a report of the node's status"),
-    key("admit", "\"50ms\"", "from seeing a pod to its first status"),
-    key("sandbox", "\"1s\"", "setting up a pod's sandbox and network"),
-    key("sandbox_stop", "\"1s\"", "stopping the sandbox, after the pod's last container has ended"),
+    key("node_ready", "\"5s\"", "the time from the kubelet's start until its node is Ready"),
+    key("lease_renew", "\"20s\"", "the interval at which the kubelet renews the node's Lease"),
+    key("status_check", "\"5s\"", "the interval at which the kubelet checks the node's status"),
+    key("status_report", "\"1m\"", "the longest time between two reports of the node's status"),
+    key("admit", "\"50ms\"", "the time from when the kubelet sees a new pod until the pod's first status"),
+    key("sandbox", "\"1s\"", "the time to set up a pod's sandbox and network"),
+    key("sandbox_stop", "\"1s\"", "the time to stop a pod's sandbox after its last container has exited"),
     key(
         "relist",
         "\"2s\"",
-        "interval at which the kubelet lists its containers, and so notices exits; `\"0s\"`: at once",
+        "the interval at which the kubelet lists its containers to notice which have exited. With `\"0s\"`, it notices \
+         an exit immediately",
     ),
-    key("pull", "\"2s\"", "pulling an image, whatever its size"),
-    key("bandwidth", "\"10M\"", "bytes per second of a node's pulls; not together with `pull`"),
-    key("serialize_pulls", "false", "whether a node pulls one image at a time"),
-    key("pull_failure", "\"3s\"", "from the start of the pull of an image that does not exist to its failure"),
-    key("create", "\"100ms\"", "creating a container"),
-    key("start", "\"200ms\"", "starting it"),
-    key("readiness", "\"5s\"", "from a container's start until it is ready, without a readiness probe"),
-    key("status_lag", "\"100ms\"", "from a change of a container to the report of its pod's status"),
-    key("termination", "\"2s\"", "from SIGTERM to the end of a container"),
+    key("pull", "\"2s\"", "the time to pull an image, regardless of its size"),
+    key(
+        "bandwidth",
+        "\"10M\"",
+        "the speed at which a node pulls images, in bytes per second. You cannot combine this key with `pull`",
+    ),
+    key("serialize_pulls", "false", "whether a node pulls only one image at a time"),
+    key("pull_failure", "\"3s\"", "the time until the pull of an image that does not exist fails"),
+    key("create", "\"100ms\"", "the time to create a container"),
+    key("start", "\"200ms\"", "the time to start a container"),
+    key("readiness", "\"5s\"", "the time from a container's start until it is ready, if it has no readiness probe"),
+    key(
+        "status_lag",
+        "\"100ms\"",
+        "the time from a change of a container until the kubelet reports the pod's new status",
+    ),
+    key("termination", "\"2s\"", "the time from SIGTERM until a container exits"),
     key("job", "\"10s\"", "how long a container runs if the pod's `restartPolicy` is not `Always`"),
     key("init", "\"2s\"", "how long an init container runs"),
-    key("resync", "\"30s\"", "from a failed attempt to start a container to the next"),
+    key("resync", "\"30s\"", "the time from a failed attempt to start a container until the next attempt"),
 ];
 
 /// Keys of `kubelet` that correspond to fields of a KubeletConfiguration.
 pub const KUBELET_CONFIGURATION: &[Key] = &[
-    key("api_qps", "5", "requests per second to the API server (kubeAPIQPS, 50)"),
-    key("api_burst", "10", "requests at once beyond that rate (kubeAPIBurst, 100)"),
+    key(
+        "api_qps",
+        "5",
+        "the kubelet's rate limit for requests to the API server, per second (`kubeAPIQPS`, default 50)",
+    ),
+    key(
+        "api_burst",
+        "10",
+        "how many requests the kubelet may send in a burst above `api_qps` (`kubeAPIBurst`, default 100)",
+    ),
     key(
         "max_parallel_pulls",
         "3",
-        "maximum number of simultaneous pulls (maxParallelImagePulls, none); above 1 they are not serialized",
+        "the maximum number of simultaneous image pulls (`maxParallelImagePulls`, not set by default). With a value \
+         above 1, pulls are no longer serialized",
     ),
     key(
         "shared_layers",
         "0.6",
-        "share of an image's bytes that all tags of its repository have in common, and that a node pulls only once (default 0)",
+        "the fraction of an image's bytes that all tags of its repository have in common. A node pulls these bytes \
+         only once (default 0)",
     ),
     key(
         "image_programs",
         "false",
-        "whether known images run what they contain: `nginx` serves until it is stopped, `busybox` without a command ends at once (default \
-            true); otherwise a container without a command behaves as the pod's `restartPolicy` suggests",
+        "whether images that wavetank knows behave like their real programs (default true). For example, `nginx` \
+         serves until it is stopped, and `busybox` without a command exits immediately. With `false`, the pod's \
+         `restartPolicy` decides whether a container without a command keeps running or exits",
     ),
     manifests::PROGRAMS_WORK,
-    key(
-        "allowed_unsafe_sysctls",
-        r#"["net.core.*"]"#,
-        "sysctls that pods may set besides the safe ones (default none)",
-    ),
+    key("allowed_unsafe_sysctls", r#"["net.core.*"]"#, "the unsafe sysctls that pods may set (default: none)"),
     key(
         "registry_qps",
         "2",
-        "pulls per second (registryPullQPS, 5; 0 means no limit); further ones fail with `pull QPS exceeded`",
+        "the maximum number of image pulls per second (`registryPullQPS`, default 5). Further pulls fail with `pull \
+         QPS exceeded`. 0 means no limit",
     ),
-    key("registry_burst", "3", "maximum number of pulls in a burst (registryBurst, 10)"),
-    key("image_gc_high", "90", "use of a node's `disk` above which unused images are deleted, in percent (85)"),
-    key("image_gc_low", "70", "use of the `disk` down to which they are deleted, in percent (80)"),
-    key("image_minimum_age", "\"10m\"", "younger images are kept (imageMinimumGCAge, 2m)"),
+    key("registry_burst", "3", "the maximum number of image pulls in a burst (`registryBurst`, default 10)"),
+    key(
+        "image_gc_high",
+        "90",
+        "the usage of a node's `disk`, in percent, above which the kubelet starts to delete unused images (default 85)",
+    ),
+    key(
+        "image_gc_low",
+        "70",
+        "the usage of a node's `disk`, in percent, at which the kubelet stops deleting unused images (default 80)",
+    ),
+    key(
+        "image_minimum_age",
+        "\"10m\"",
+        "the minimum age of an unused image before the kubelet may delete it (`imageMinimumGCAge`, default 2m)",
+    ),
     key(
         "max_container_restart_period",
         "\"30s\"",
-        "longest back-off of a crashing container, from 1s to 5m (crashLoopBackOff.maxContainerRestartPeriod, 5m)",
+        "the longest back-off before a crashing container is restarted, from 1s to 5m \
+         (`crashLoopBackOff.maxContainerRestartPeriod`, default 5m)",
     ),
     key(
         "eviction_hard",
         "#{ \"memory.available\": \"500Mi\", \"nodefs.available\": \"5%\" }",
-        "thresholds of `memory.available`, `nodefs.available`, `imagefs.available`, `pid.available` below which pods are \
-            evicted; setting one replaces all defaults (100Mi, 10%, 15%, none)",
+        "the thresholds below which the kubelet evicts pods: `memory.available` (default 100Mi), `nodefs.available` \
+         (default 10%), `imagefs.available` (default 15%) and `pid.available` (no default). If you set one threshold, \
+         none of the defaults apply",
     ),
     key(
         "eviction_soft",
         "#{ \"memory.available\": \"1Gi for 90s\" }",
-        "thresholds, and how long usage may be beyond them (evictionSoft with evictionSoftGracePeriod; none)",
+        "soft eviction thresholds, each with the time for which a resource may stay below the threshold before pods \
+         are evicted (`evictionSoft` and `evictionSoftGracePeriod`, not set by default)",
     ),
     key(
         "eviction_minimum_reclaim",
         "#{ \"memory.available\": \"200Mi\" }",
-        "how much more than the threshold must be free after an eviction",
+        "how much more than the eviction threshold must be free before the kubelet stops evicting pods",
     ),
     key(
         "eviction_max_pod_grace_period",
         "\"60s\"",
-        "longest grace period of pods that are evicted by a soft threshold (0s)",
+        "the longest termination grace period for pods that are evicted because of a soft threshold (default 0s)",
     ),
-    key("eviction_pressure_transition_period", "\"30s\"", "how long pressure is reported after it has ended (5m)"),
+    key(
+        "eviction_pressure_transition_period",
+        "\"30s\"",
+        "how long a node keeps reporting pressure after the pressure has ended (default 5m)",
+    ),
     key(
         "shutdown_grace_period",
         "\"30s\"",
-        "how long a node waits for its pods at `shutdown` (shutdownGracePeriod, 0s: it does not)",
+        "how long a node waits for its pods to stop when a script calls `shutdown` (`shutdownGracePeriod`). With the \
+         default, 0s, the node does not wait",
     ),
     key(
         "shutdown_grace_period_critical_pods",
         "\"10s\"",
-        "part of that time for critical pods, which are stopped last (0s)",
+        "the part of `shutdown_grace_period` that is reserved for critical pods, which are stopped last (default 0s)",
     ),
 ];
 
 /// Keys of the map given to `node_pressure`.
 pub const PRESSURE: &[Key] = &[
-    key("memory_available", "\"50Mi\"", "memory left"),
-    key("nodefs_available", "\"5%\"", "free space on the disk"),
-    key("imagefs_available", "\"5%\"", "free space on the disk for images, if that is a separate one"),
-    key("pids", "\"2%\"", "free process IDs"),
+    key("memory_available", "\"50Mi\"", "the memory that is left on the node"),
+    key("nodefs_available", "\"5%\"", "the free space on the node's disk"),
+    key("imagefs_available", "\"5%\"", "the free space on the disk for images, if that is a separate disk"),
+    key("pids", "\"2%\"", "the number or percentage of free process IDs"),
 ];
 
 /// Keys of `storage`.
@@ -571,13 +789,14 @@ pub const STORAGE: &[Key] = &[
     key(
         "drivers",
         "#{ \"csi.example.com\": \"zone\" }",
-        "[which nodes reach](volumes.md#zones-and-nodes) the volumes of a provisioner: `zone`, `node` or `anywhere`",
+        "for each provisioner, [which nodes can use its volumes](volumes.md#zones-and-nodes): the nodes of one zone \
+         (`zone`), a single node (`node`), or all nodes (`anywhere`)",
     ),
 ];
 
 /// A single table in Markdown.
 pub fn table(keys: &[Key]) -> String {
-    titled("The map's keys besides its functions:", keys)
+    titled("Besides the closures, the map has these keys:", keys)
 }
 
 /// A table in Markdown after a sentence.
@@ -589,38 +808,56 @@ pub fn titled(title: &str, keys: &[Key]) -> String {
 
 /// All tables in Markdown, for the script reference.
 pub fn reference() -> String {
-    let mut out = String::from("\nThe map's keys, all optional:\n\n| key | example | meaning |\n|---|---|---|\n");
+    let mut out =
+        String::from("\nThe map has these keys, all optional:\n\n| key | example | meaning |\n|---|---|---|\n");
     rows(&mut out, CLUSTER);
-    out +=
-        "\n`etcd` as a map, such as `#{ members: 3, quota: \"8Gi\" }`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    out += "\nWhen `etcd` is a map, such as `#{ members: 3, quota: \"8Gi\" }`, it has these keys:\n\n\
+         | key | example | meaning |\n\
+         |---|---|---|\n";
     rows(&mut out, ETCD);
-    out += "\nA scheduler in the list `schedulers`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    out += "\nEach scheduler in the list `schedulers` has these keys:\n\n| key | example | meaning |\n|---|---|---|\n";
     rows(&mut out, SCHEDULER);
-    out += "\nA node in the list `nodes`, such as `#{ name: \"db-1\", cpu: \"8\" }`; put a key with a hyphen in quotes. \
-        Sizes are quantities (`\"500m\"`, `\"8Gi\"`) or numbers.\n\n| key | example | meaning |\n|---|---|---|\n";
+    out += "\nEach node in the list `nodes` is a map with the following keys, such as `#{ name: \"db-1\", cpu: \"8\" \
+        }`. Put a key that contains a hyphen in quotes. Sizes are Kubernetes quantities (`\"500m\"`, `\"8Gi\"`) or \
+        numbers.\n\n\
+        | key | example | meaning |\n\
+        |---|---|---|\n";
     rows(&mut out, NODE);
-    out += "\nAn image in `images`, by its name, with a tag or for all tags:\n\n| key | example | meaning |\n|---|---|---|\n";
+    out += "\n`images` maps the name of each image to a description. A name without a tag applies to all tags. A \
+        description has these keys:\n\n\
+        | key | example | meaning |\n\
+        |---|---|---|\n";
     rows(&mut out, IMAGE_PROGRAM);
-    out += "\n`autoscaler` as a map, such as `#{ max: 10 }`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    out += "\nWhen `autoscaler` is a map, such as `#{ max: 10 }`, it has these keys:\n\n\
+        | key | example | meaning |\n\
+        |---|---|---|\n";
     rows(&mut out, AUTOSCALER);
-    out += "\nA group of nodes in the autoscaler's `groups`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    out += "\nEach node group in the autoscaler's `groups` has these keys:\n\n\
+        | key | example | meaning |\n\
+        |---|---|---|\n";
     rows(&mut out, GROUP);
-    out += "\n`karpenter` as a map:\n\n| key | example | meaning |\n|---|---|---|\n";
+    out += "\nWhen `karpenter` is a map, it has these keys:\n\n| key | example | meaning |\n|---|---|---|\n";
     rows(&mut out, KARPENTER);
-    out += "\nAn instance type in Karpenter's `types`:\n\n| key | example | meaning |\n|---|---|---|\n";
+    out +=
+        "\nEach instance type in Karpenter's `types` has these keys:\n\n| key | example | meaning |\n|---|---|---|\n";
     rows(&mut out, INSTANCE_TYPE);
-    out += "\n`storage` as a map:\n\n| key | example | meaning |\n|---|---|---|\n";
+    out += "\nThe map `storage` has these keys:\n\n| key | example | meaning |\n|---|---|---|\n";
     rows(&mut out, STORAGE);
-    out += "\nTimes of the `kubelet` are durations. A value given here is constant; that of the profile varies around \
-        the median shown.\n\n| key | example | in `laptop` | meaning |\n|---|---|---|---|\n";
+    out += "\nThe following keys of `kubelet` set how long the kubelet's steps take. A duration that you set is \
+        constant. Otherwise the duration comes from the latency profile, and varies around the median that the table \
+        shows.\n\n\
+        | key | example | default in the `laptop` profile | meaning |\n\
+        |---|---|---|---|\n";
     let mut timing = profiles::laptop().kubelet;
     for key in KUBELET {
         let usual = field(&mut timing, key.name).map_or(String::new(), usual);
         // Writing to a string cannot fail.
         let _ = writeln!(out, "| `{}` | `{}` | {usual} | {} |", key.name, key.example, key.meaning);
     }
-    out += "\nFurther keys of `kubelet` are fields of its configuration (names and defaults in brackets):\n\n\
-        | key | example | meaning |\n|---|---|---|\n";
+    out += "\nThe other keys of `kubelet` configure its behaviour. A name in parentheses is the corresponding field of \
+        a real KubeletConfiguration.\n\n\
+        | key | example | meaning |\n\
+        |---|---|---|\n";
     rows(&mut out, KUBELET_CONFIGURATION);
     out
 }
@@ -641,7 +878,7 @@ fn usual(field: Field<'_>) -> String {
         Field::Interval(interval) | Field::IntervalOrZero(interval) => duration::text(interval.as_nanos()),
         Field::Flag(flag) => flag.to_string(),
         Field::Pull(Pull::Fixed(latency)) => middle(latency),
-        Field::Pull(Pull::Bandwidth { overhead, .. }) => format!("{} and by size", middle(overhead)),
+        Field::Pull(Pull::Bandwidth { overhead, .. }) => format!("{} plus download time", middle(overhead)),
         Field::Bandwidth(Pull::Bandwidth { bytes_per_second, .. }) => format!("{}M", *bytes_per_second / 1_000_000),
         Field::Bandwidth(Pull::Fixed(_)) => "–".to_owned(),
     }
@@ -665,7 +902,10 @@ mod tests {
         for profile in profiles::NAMES {
             assert!(text.contains(&format!("`{profile}`")), "{profile}");
         }
-        assert!(text.contains("| `sandbox` | `\"1s\"` | 400ms |") && text.contains("| 800ms and by size |"), "{text}");
+        assert!(
+            text.contains("| `sandbox` | `\"1s\"` | 400ms |") && text.contains("| 800ms plus download time |"),
+            "{text}"
+        );
     }
 
     #[test]

@@ -13,9 +13,9 @@ use crate::target::{ALL_NAMESPACES, Target};
 
 /// Keys of the map given to `external_metric` and `custom_metric`.
 pub const METRIC: &[Key] = &[
-    key("value", "[[\"0s\", 10], [\"5m\", 300]]", "a number, a table or a file"),
-    key("shape", "\"steps\"", "as for `demand`"),
-    key("repeat", "\"10m\"", "as for `demand`"),
+    key("value", "[[\"0s\", 10], [\"5m\", 300]]", "the value of the metric: a number, a list of points or a file"),
+    key("shape", "\"steps\"", "how the value changes between two points: `\"linear\"` (default) or in `\"steps\"`"),
+    key("repeat", "\"10m\"", "the period after which the points or the file start again from the beginning"),
 ];
 
 /// A series of a metric; the object that it describes is not resolved yet.

@@ -13,33 +13,59 @@ pub const NETWORK: &[Key] = &[
     key(
         "policies",
         "false",
-        "whether NetworkPolicies are enforced (default: yes, unless the plugin is flannel or minikube's bridge)",
+        "whether NetworkPolicies are enforced (default: true, unless the cluster's network plugin is flannel or \
+         minikube's bridge)",
     ),
-    key("pod_addresses", "61", "addresses that each node has for pods (default and maximum: 253)"),
+    key("pod_addresses", "61", "the number of IP addresses that each node has for pods (default and maximum: 253)"),
     key(
         "subnet_addresses",
         "4091",
-        "addresses for pods that the nodes of each zone share, as on AWS (default: no limit)",
+        "the number of pod IP addresses in each zone's subnet, which the nodes of the zone share, as on AWS (default: \
+         no limit)",
     ),
-    key("spare_addresses", "15", "addresses of that subnet that a node holds beyond those of its pods (default 0)"),
-    key("node_ranges", "256", "nodes that get a range of pod addresses; others stay NotReady (default: all)"),
+    key(
+        "spare_addresses",
+        "15",
+        "the number of addresses that each node reserves in its zone's subnet, in addition to the addresses that its \
+         pods use (default 0)",
+    ),
+    key(
+        "node_ranges",
+        "256",
+        "how many nodes can get a pod CIDR range. Further nodes stay NotReady (default: no limit)",
+    ),
     key(
         "route_reflectors",
         "\"role=reflector\"",
-        "a label selector: pods reach other nodes only while one of these nodes has power (default: they need none)",
+        "a label selector for the nodes that act as route reflectors. Pods can reach other nodes only while at least \
+         one of these nodes has power (default: no route reflector is needed)",
     ),
-    key("conntrack_max", "524288", "connections that a node tracks (default: 32,768 a core, at least 131,072)"),
-    key("health_check_interval", "\"10s\"", "interval of the checks of load balancers, in whole seconds (default 3s)"),
-    key("health_check_failures", "3", "failed checks in a row after which a balancer leaves a node out (default 2)"),
+    key(
+        "conntrack_max",
+        "524288",
+        "the maximum number of connections in a node's conntrack table (default: 32,768 per core, but at least \
+         131,072)",
+    ),
+    key(
+        "health_check_interval",
+        "\"10s\"",
+        "the interval at which load balancers check the health of nodes, in whole seconds (default 3s)",
+    ),
+    key(
+        "health_check_failures",
+        "3",
+        "the number of consecutive failed health checks after which a load balancer stops using a node (default 2)",
+    ),
 ];
 
 /// Keys of `dns`.
 pub const DNS: &[Key] = &[
-    key("cache", "\"0s\"", "time for which a client keeps an answer (default 30s)"),
+    key("cache", "\"0s\"", "how long a client caches a DNS answer (default 30s)"),
     key(
         "name",
         "\"api.example.com\"",
-        "the name that is looked up (default: the Service's shortest); one outside the cluster is taken to exist",
+        "the host name that clients look up (default: the shortest name of the Service). A name outside the cluster is \
+         assumed to exist",
     ),
 ];
 

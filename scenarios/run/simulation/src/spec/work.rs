@@ -11,9 +11,18 @@ use crate::duration;
 
 /// Keys that only calls have.
 const OWN: [Key; 3] = [
-    key("fraction", "0.2", "the part of the requests that makes this call, as after a cache (default 1.0)"),
-    key("optional", "true", "whether a request goes on when this call has failed (default false)"),
-    key("name", "\"queries\"", "its name (default: those of both Services)"),
+    key(
+        "fraction",
+        "0.2",
+        "the fraction of incoming requests that cause this call, for example only the cache misses (default 1.0)",
+    ),
+    key("optional", "true", "whether the incoming request continues if this call fails (default false)"),
+    key(
+        "name",
+        "\"queries\"",
+        "the name of these calls in the transcript and in reports (default: the names of both Services, such as \
+         `web-db`)",
+    ),
 ];
 
 /// Keys of `traffic` that say who sends requests, and when.

@@ -7,28 +7,37 @@ pub const KARPENTER: &[Key] = &[
     key(
         "pools",
         "[#{ metadata: #{ name: \"small\" }, spec: #{ limits: #{ cpu: 16 } } }]",
-        "NodePools besides those of `from`, as maps or as YAML texts",
+        "NodePools, as maps or YAML strings. They are added to the NodePools in the files of `from`",
     ),
     key(
         "types",
         "[#{ name: \"m8i.xlarge\", cpu: 4, memory: \"16Gi\", price: 0.21 }]",
-        "instance types besides the built-in ones and those of the nodes, or in their place",
+        "instance types, in addition to the built-in types and the types of the existing nodes. An entry with the name \
+         of a known type overrides that type",
     ),
     key(
         "consolidation",
         "false",
-        "whether it consolidates all the time (default true, and false in `what-if` and `check`)",
+        "whether Karpenter consolidates nodes continuously (default: true, but false in `what-if` and `check`)",
     ),
-    key("boot", "\"90s\"", "time until the kubelet of a new machine starts (default 60s)"),
+    key("boot", "\"90s\"", "the time from the request for a new machine until its kubelet starts (default 60s)"),
 ];
 
 /// Keys of an entry of `types`.
 pub const INSTANCE_TYPE: &[Key] = &[
-    key("name", "\"m8i.xlarge\"", "required: the value of `node.kubernetes.io/instance-type`"),
-    key("price", "0.21", "dollars an hour, on demand (default: by its size)"),
-    key("cpu", "4", "what pods can use; required for a new type"),
-    key("memory", "\"16Gi\"", "what pods can use; required for a new type"),
-    key("pods", "58", "maximum number of pods (default 110)"),
-    key("resources", "#{ \"nvidia.com/gpu\": 1 }", "extended resources"),
-    key("labels", "#{ \"kubernetes.io/arch\": \"arm64\" }", "those that the requirements of a NodePool ask for"),
+    key(
+        "name",
+        "\"m8i.xlarge\"",
+        "the name of the instance type, as in the label `node.kubernetes.io/instance-type` (required)",
+    ),
+    key("price", "0.21", "the on-demand price in dollars per hour (default: estimated from the CPUs and memory)"),
+    key("cpu", "4", "the CPUs that pods can use. This key is required for a new type"),
+    key("memory", "\"16Gi\"", "the memory that pods can use. This key is required for a new type"),
+    key("pods", "58", "the maximum number of pods on a node of this type (default 110)"),
+    key("resources", "#{ \"nvidia.com/gpu\": 1 }", "the extended resources of this type, such as GPUs"),
+    key(
+        "labels",
+        "#{ \"kubernetes.io/arch\": \"arm64\" }",
+        "the labels of this type, which are matched against the `requirements` of a NodePool",
+    ),
 ];

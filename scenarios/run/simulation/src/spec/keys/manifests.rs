@@ -5,68 +5,118 @@ use super::{Key, key};
 pub(super) const DERIVE: Key = key(
     "derive",
     "true",
-    "[derives the cluster](manifests.md) from the manifests of `from`, as `what-if` and `check` always do",
+    "treats the files in `from` as plain manifests, and [builds a cluster with nodes that fit them](manifests.md). \
+     `what-if` and `check` always do this for manifests",
 );
-pub(super) const NAMESPACE: Key =
-    key("namespace", "\"shop\"", "with `derive`: the namespace of manifests that name none (default `default`)");
+pub(super) const NAMESPACE: Key = key(
+    "namespace",
+    "\"shop\"",
+    "with `derive`, the namespace for manifests that do not specify one (default `default`)",
+);
 pub(super) const POOLS: Key = key(
     "pools",
     "[#{ name: \"web\", count: 6, cpu: 8 }]",
-    "[groups of equal nodes](manifests.md#your-own-pools), in place of `nodes`",
+    "[node pools](manifests.md#your-own-pools), which are groups of identical nodes. Use this key instead of `nodes`",
 );
 pub(crate) const OPERATORS: Key = key(
     "operators",
     "#{ \"Cache.example.com\": #{ pods: 3 } }",
-    "[what operators make](operators.md) of custom kinds, by `KIND.GROUP`",
+    "[descriptions of operators](operators.md), which say what objects an operator creates for a custom resource. Each \
+     key is a custom kind, written as `KIND.GROUP`",
 );
 pub(super) const PROGRAMS_WORK: Key = key(
     "programs_work",
     "true",
-    "whether programs and their probes are assumed to work, unless you describe them (default: only with `derive`)",
+    "whether wavetank assumes that programs work and pass their probes, unless you describe them (default: true only \
+     in a cluster with `derive`)",
 );
 
 /// Keys of an entry of `pools`.
 pub const POOL: &[Key] = &[
-    key("name", "\"web\"", "required: its nodes are `web-1`, `web-2` …"),
-    key("count", "6", "number of nodes (default: one in each zone)"),
-    key("zones", "[\"eu-1a\", \"eu-1b\"]", "the zones of its nodes, in turn (default `a`, `b`, `c`)"),
-    key("cpu", "\"8\"", "CPUs that a node has for these pods (default 4)"),
-    key("memory", "\"32Gi\"", "memory that it has for them (default 8Gi)"),
-    key("pods", "58", "maximum number of pods on a node (default 110)"),
-    key("ephemeral-storage", "\"500Gi\"", "local disk for pods (default 100Gi)"),
-    key("labels", "#{ disk: \"ssd\" }", "labels of its nodes"),
-    key("taints", "[\"dedicated=gpu:NoSchedule\"]", "taints, as `kubectl taint` takes them"),
-    key("resources", "#{ \"nvidia.com/gpu\": 2 }", "extended resources"),
-    key("volume_limits", "#{ \"ebs.csi.aws.com\": 25 }", "attach limits, by CSI driver"),
+    key(
+        "name",
+        "\"web\"",
+        "the name of the pool (required). The nodes of the pool `web` are named `web-1`, `web-2` and so on",
+    ),
+    key("count", "6", "the number of nodes in the pool (default: one in each zone)"),
+    key("zones", "[\"eu-1a\", \"eu-1b\"]", "the zones to which the nodes are assigned in turn (default `a`, `b`, `c`)"),
+    key("cpu", "\"8\"", "the CPUs that each node has available for your pods (default 4)"),
+    key("memory", "\"32Gi\"", "the memory that each node has available for your pods (default 8Gi)"),
+    key("pods", "58", "the maximum number of pods on each node (default 110)"),
+    key("ephemeral-storage", "\"500Gi\"", "the local disk space for pods on each node (default 100Gi)"),
+    key("labels", "#{ disk: \"ssd\" }", "the labels of each node"),
+    key("taints", "[\"dedicated=gpu:NoSchedule\"]", "the taints of each node, written as for `kubectl taint`"),
+    key("resources", "#{ \"nvidia.com/gpu\": 2 }", "the extended resources of each node, such as GPUs"),
+    key(
+        "volume_limits",
+        "#{ \"ebs.csi.aws.com\": 25 }",
+        "the maximum number of volumes that can be attached to each node, for each CSI driver",
+    ),
 ];
 
 /// Keys of an entry of `operators`.
 pub const OPERATOR: &[Key] = &[
-    key("pods", "\"${spec.size}\"", "it makes so many pods, without requests or rules for their placement"),
-    key("secret", "\"${metadata.name}-auth\"", "it makes the Secret of this name"),
+    key(
+        "pods",
+        "\"${spec.size}\"",
+        "the number of pods that the operator creates for each custom resource. These pods have no resource requests \
+         and no placement rules",
+    ),
+    key(
+        "secret",
+        "\"${metadata.name}-auth\"",
+        "the name of a Secret that the operator creates for each custom resource",
+    ),
     key(
         "makes",
         "[#{ apiVersion: \"v1\", kind: \"ConfigMap\" }]",
-        "it makes these [templates](operators.md#templates)",
+        "[templates](operators.md#templates) of the objects that the operator creates for each custom resource",
     ),
-    key("needs", "\"majority\"", "fewer available pods are an outage: a number, a percentage or `majority`"),
+    key(
+        "needs",
+        "\"majority\"",
+        "how many available pods the custom resource needs: a number, a percentage or `majority`. Having fewer is an \
+         outage",
+    ),
     key(
         "budget_yields",
         "\"to-peer\"",
-        "[when a saved pod may leave](operators.md#in-a-saved-cluster) despite its budget",
+        "in a saved cluster, [when the operator lets a pod leave a cordoned node](operators.md#in-a-saved-cluster) \
+         although its PodDisruptionBudget forbids the eviction",
     ),
-    key("only_pods", "[\"role=primary\"]", "`needs` and `budget_yields` concern only pods with one of these labels"),
-    key("restarts", "true", "a change of the spec that no template reads restarts the pods"),
+    key(
+        "only_pods",
+        "[\"role=primary\"]",
+        "applies `needs` and `budget_yields` only to pods that have one of these labels",
+    ),
+    key(
+        "restarts",
+        "true",
+        "whether the operator also restarts the pods when you change a field of the `spec` that none of the templates \
+         uses",
+    ),
     key(
         "related",
         "#{ kind: \"Store\", name: \"main\" }",
-        "another object of the namespace, which templates read as `related`; with `replaced`, it is left out itself",
+        "another object in the same namespace, whose fields the templates can read as `related`. If you also set \
+         `replaced` to true, the objects that the operator creates take the place of that object",
     ),
-    key("not_judged_if", "\"spec.shards\"", "conditions of which each makes an object not judged"),
-    key("change_not_judged", "\"it may refuse pods\"", "a change of such an object is not judged, for this reason"),
+    key(
+        "not_judged_if",
+        "\"spec.shards\"",
+        "a condition on the custom resource, or a list of conditions. If any of them is true, wavetank reports the \
+         resource as \"not judged\", which means that it could not be evaluated",
+    ),
+    key(
+        "change_not_judged",
+        "\"it may refuse pods\"",
+        "makes wavetank report any change to such a resource as \"not judged\". The value is the reason that the \
+         report gives",
+    ),
     key(
         "change_note",
         "\"it routes requests\"",
-        "a change of such an object passes, with a note that gives this reason",
+        "lets any change to such a resource pass, with a note in the report. The value is the reason that the note \
+         gives",
     ),
 ];
