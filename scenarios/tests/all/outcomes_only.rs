@@ -172,7 +172,7 @@ fn a_reader_of_events_is_told_what_is_missing_and_gets_all_later_ones() {
         kubectl("run later --image=nginx:1.27"); run_for("10s");
         expect(kubectl("get events").stdout.contains("assigned default/later"), "later Events are stored");"#;
     let summary = play(&Folder::new("outcomes-events"), "outcomes_only: true", script, "--json").json();
-    assert!(summary.to_string().contains("Events are read in a run for outcomes only"), "{summary}");
+    assert!(summary.to_string().contains("Events are read in a run with `outcomes_only`"), "{summary}");
 }
 
 #[test]

@@ -44,7 +44,7 @@ fn a_generated_name_of_the_author_means_a_pod_of_the_same_workload() {
          kubectl get pod shop-5d4f8c7b9d-x7k2p --ignore-not-found\n```\n",
     );
     assert!(outcomes(&run)[1].stdout.starts_with("pod/web-") && outcomes(&run)[2].stdout.is_empty());
-    assert!(run.transcript.text().contains("web-5d4f8c7b9d-x7k2p is of the author's cluster"));
+    assert!(run.transcript.text().contains("web-5d4f8c7b9d-x7k2p comes from the author's cluster"));
 }
 
 #[test]

@@ -81,7 +81,7 @@ fn an_assumed_cost_reaches_no_limit_and_says_so() {
         expect(waits.lost == 0 && traffic_report(waits).p90 > 0.91, "only its part of the demand is slower");
         expect(of("queues").restarts == 0, "the queue holds no memory");"#,
     );
-    for part in ["too little to reach the limit of 100m", "their part of the `demand`", "are assumed to hold none"] {
+    for part in ["too little to reach the limit of 100m", "their part of the `demand`", "to use no memory"] {
         assert!(text.contains(part), "{part}: {text}");
     }
 }

@@ -23,8 +23,9 @@ pub enum LessonAssumption {
 /// In `what` and `assumed`, `{subject}` and `{detail}` stand for the parts of the assumption.
 pub(super) struct Row {
     pub id: &'static str,
-    /// For the manual: when it is made, and what is assumed then.
-    pub manual: (&'static str, &'static str),
+    /// For the manual: when the assumption is made, and what is assumed then.
+    pub when: &'static str,
+    pub then: &'static str,
     what: &'static str,
     assumed: &'static str,
     pub setting: Option<&'static str>,
@@ -34,94 +35,101 @@ pub(super) struct Row {
 pub(super) const ROWS: [Row; LessonAssumption::NodeShell as usize + 1] = [
     Row {
         id: "node-name",
-        manual: ("a lesson names a node and does not describe its cluster", "the cluster has it"),
+        when: "A lesson names a node, but does not describe its cluster.",
+        then: "The cluster has a node with that name.",
         what: "the lesson does not say what the node {subject} is",
         assumed: "it is assumed to be {detail}",
         setting: Some("the directive `nodes` or `cluster`"),
     },
     Row {
         id: "file-content",
-        manual: ("a command of a lesson names a file that is not there", "it is a block above, or lies elsewhere"),
+        when: "A command in a lesson names a file that does not exist at that path.",
+        then: "The file's content is a code block above the command, or the file is in another folder.",
         what: "{subject} is not where the command looks for it",
         assumed: "it is assumed to be {detail}",
         setting: Some("the directive `file`"),
     },
     Row {
         id: "file-edit",
-        manual: ("a lesson shows a file again, or a part of it", "the reader has changed the file so"),
+        when: "A lesson shows a file, or part of a file, a second time.",
+        then: "The reader has edited the file to match.",
         what: "{subject} is changed by hand",
         assumed: "it is assumed to be changed as in {detail}",
         setting: Some("the directive `file`"),
     },
     Row {
         id: "placeholder",
-        manual: ("a command has a placeholder, or a variable that is never set", "it stands for the name that fits"),
+        when: "A command contains a placeholder, or a variable that is never set.",
+        then: "The reader fills in the name that fits.",
         what: "the reader has to fill in `{subject}`",
         assumed: "it is assumed to be {detail}",
         setting: Some("a variable, and the directive `capture`"),
     },
     Row {
         id: "renamed",
-        manual: ("a command has a name, address or port of the author's cluster", "it means the one of this run"),
-        what: "{subject} is of the author's cluster",
+        when: "A command contains a name, address or port from the author's own cluster.",
+        then: "The command means the corresponding name, address or port in this run.",
+        what: "{subject} comes from the author's cluster",
         assumed: "it is assumed to mean {detail}",
         setting: None,
     },
     Row {
         id: "retyped",
-        manual: (
-            "a command has no-break spaces, typographic quotes or dashes, highlights, or an indented `EOF`",
-            "the reader types it without them",
-        ),
+        when: "A command contains no-break spaces, typographic quotes or dashes, highlighting marks, or an indented \
+            `EOF`.",
+        then: "The reader types the command without them.",
         what: "a shell would misread {subject} of the command",
         assumed: "the reader is assumed to correct that",
         setting: None,
     },
     Row {
         id: "retry",
-        manual: (
-            "`kubectl top` has no figures yet, the webhook of a new add-on does not answer yet, a shell in a container \
-             is not open, or a local port is still forwarded",
-            "the reader tries again, or stops the earlier command",
-        ),
+        when: "A command comes too early: `kubectl top` has no metrics yet, the webhook of a new add-on does not \
+            answer yet, a shell in a container is not open, or a local port is still being forwarded.",
+        then: "The reader tries again, or stops the earlier command.",
         what: "{subject}",
         assumed: "the reader is assumed to {detail}",
         setting: None,
     },
     Row {
         id: "etcd-tls",
-        manual: ("a lesson reaches an installer's etcd without a client certificate", "etcd answers"),
+        when: "A lesson connects without a client certificate to the etcd of a cluster with `like`.",
+        then: "etcd answers, although a real one would refuse.",
         what: "a real etcd refuses {subject}, which has no client certificate",
         assumed: "it is assumed to answer",
         setting: Some("`--cacert`, `--cert` and `--key`, or port 2381 for metrics"),
     },
     Row {
         id: "applied",
-        manual: ("a command names an object that only a manifest above it has", "the reader has applied the manifest"),
+        when: "A command names an object that appears only in a manifest above it, and no command applies that \
+            manifest.",
+        then: "The reader has applied the manifest.",
         what: "no command has applied the manifest of {subject}",
         assumed: "the reader is assumed to apply {detail}",
         setting: Some("a command that applies it"),
     },
     Row {
         id: "meanwhile",
-        manual: ("a lesson shows `Terminating` right after `kubectl delete`", "the reader does not wait for its end"),
+        when: "A lesson shows `Terminating` directly after `kubectl delete`.",
+        then: "The reader runs the next command without waiting for the deletion to finish.",
         what: "{subject} ends only when the object is gone",
-        assumed: "the reader is assumed to look before that, as with `--wait=false`",
+        assumed: "the reader is assumed to continue without waiting, as with `--wait=false`",
         setting: Some("`--wait=false`"),
     },
     Row {
         id: "policies",
-        manual: ("a lesson for kubeadm or minikube has a NetworkPolicy", "its network plugin enforces policies"),
+        when: "A lesson for kubeadm or minikube contains a NetworkPolicy.",
+        then: "The cluster's network plugin enforces policies.",
         what: "the lesson does not say whether its network plugin enforces {subject}",
-        assumed: "it is assumed to, as the lesson is about them",
+        assumed: "the plugin is assumed to enforce them, because the lesson uses them",
         setting: Some("`network: #{ policies: false }` of `cluster`"),
     },
     Row {
         id: "node-shell",
-        manual: (
-            "a lesson opens a node's shell, goes on with kubectl, and then has a command for a node",
-            "it is for that node, or for the control plane if it names one of its components",
-        ),
+        when: "A lesson opens a shell on a node, continues with kubectl, and then has a command that must run on a \
+            node.",
+        then: "The command runs on the same node. If it names a component of the control plane, it runs on the control \
+            plane.",
         what: "the lesson has not left the shell of {subject} with `exit`",
         assumed: "the command is assumed to be for {detail}",
         setting: Some("`exit`, or `ssh NODE` before the command"),

@@ -39,7 +39,7 @@ fields:
     assumed: the pod's containers see each other's processes, but not those of the node and its other pods
   - name: hostUsers
     only: [false]
-    assumed: the pod has the users of its node
+    assumed: the pod gets no user namespace, and shares the user IDs of its node
   - name: imagePullSecrets
     assumed: images are pulled without credentials
     setting: "`registry_lacks`, which makes a pull fail"
@@ -51,17 +51,17 @@ fields:
     paths: resourceClaims resources.claims LASTING.resources.claims
     assumed: no node has devices, so the pod stays Pending
   - name: schedulingGroup
-    assumed: each pod is scheduled by itself, as without the feature gate GenericWorkload
+    assumed: each pod is scheduled separately, as if the feature gate GenericWorkload were off
   - name: tolerations.operator
     only: [Gt, Lt]
-    assumed: "`Gt` and `Lt` tolerate nothing"
+    assumed: a toleration with `Gt` or `Lt` matches no taint
   - name: dnsConfig.nameservers
     except: [10.96.0.10, 169.254.20.10]
-    assumed: only the first name server is asked, and only the cluster's own knows any names
+    assumed: only the first name server is asked, and only the cluster's own name server resolves any names
 
   - name: spec.resources.limits
     paths: resources.limits[memory]
-    assumed: the sum of the containers' memory is not limited, only that of each container
+    assumed: the pod's total memory is not limited; only the limits of its containers apply
   - name: lifecycle.stopSignal
     paths: LASTING.lifecycle.stopSignal
     assumed: the container gets the stop signal of its image
@@ -85,25 +85,25 @@ fields:
     paths: LASTING.ports.protocol
     only: [SCTP]
     when: {hostPort: "*"}
-    assumed: a host port for SCTP carries nothing
+    assumed: a host port for SCTP carries no traffic
 
   - name: securityContext.privileged
     paths: CONTAINER.securityContext.privileged
     assumed: the container has all capabilities, but no devices of its node
   - name: securityContext.sysctls
-    assumed: a setting that the kubelet allows shows in `/proc/sys`, and changes nothing else
+    assumed: a sysctl that the kubelet allows appears in `/proc/sys`, but has no other effect
   - name: securityContext.procMount
     paths: CONTAINER.securityContext.procMount
     except: [Default]
-    assumed: "`/proc` is that of any other container"
+    assumed: "`/proc` is the same as in any other container"
   - name: securityContext.seccompProfile
     paths: "{,CONTAINER.}securityContext.seccompProfile.{type,localhostProfile}"
     except: [RuntimeDefault, Unconfined]
-    assumed: a profile of type Localhost is on every node and forbids nothing
+    assumed: a profile of type Localhost exists on every node and forbids nothing
   - name: securityContext.appArmorProfile
     paths: "{,CONTAINER.}securityContext.appArmorProfile.{type,localhostProfile}"
     except: [RuntimeDefault, Unconfined]
-    assumed: a profile of type Localhost is on every node and forbids nothing
+    assumed: a profile of type Localhost exists on every node and forbids nothing
   - name: securityContext.seLinuxOptions
     paths: "{,CONTAINER.}securityContext.seLinuxOptions"
     assumed: nodes have no SELinux
@@ -115,7 +115,7 @@ fields:
 
   - name: volumeDevices
     paths: CONTAINER.volumeDevices
-    assumed: the container has no such device
+    assumed: the block device does not appear in the container
   - name: volumeMounts.mountPropagation
     paths: CONTAINER.volumeMounts.mountPropagation
     except: [None]
@@ -125,12 +125,12 @@ fields:
     setting: the annotation `wavetank.dev/memory`
   - name: volumes.hostPath.type
     except: [DirectoryOrCreate, FileOrCreate]
-    assumed: a missing path is created, as a file for `File` and else as a folder
+    assumed: a missing path is created, as a file for the type `File` and as a folder for other types
   - name: volumes.projected.sources.{clusterTrustBundle,podCertificate}
-    assumed: the volume lacks these files
+    assumed: the volume does not contain the files from this source
   - name: volumes.image.pullPolicy
     only: [Never]
-    assumed: the image is on the node
+    assumed: the image is already on the node
   - name: volumes.ephemeral.volumeClaimTemplate.spec.{dataSource,dataSourceRef}
     assumed: the volume starts empty
   - name: volumes.ephemeral.volumeClaimTemplate.spec.volumeAttributesClassName
@@ -139,7 +139,7 @@ fields:
       volumes.{awsElasticBlockStore,azureDisk,azureFile,cephfs,cinder,csi,fc,flexVolume,flocker,gcePersistentDisk}
       volumes.{gitRepo,glusterfs,iscsi,nfs,photonPersistentDisk,portworxVolume,quobyte,rbd,scaleIO,storageos}
       volumes.vsphereVolume
-    assumed: the volume is an empty folder that ends with the pod
+    assumed: the volume is an empty folder that is deleted with the pod
 
   - name: the annotation kubernetes.io/ingress-bandwidth
     paths: /metadata.annotations[kubernetes.io/ingress-bandwidth]
@@ -150,13 +150,13 @@ fields:
   - name: the annotation container.apparmor.security.beta.kubernetes.io/*
     paths: /metadata.annotations[container.apparmor.security.beta.kubernetes.io/*]
     only: [localhost/*]
-    assumed: a profile of type Localhost is on every node and forbids nothing
+    assumed: a profile of type Localhost exists on every node and forbids nothing
   - name: the annotation scheduler.alpha.kubernetes.io/tolerations
     paths: /metadata.annotations[scheduler.alpha.kubernetes.io/tolerations]
-    assumed: its value is valid
+    assumed: the annotation's value is accepted without validation
   - name: the annotation k8s.v1.cni.cncf.io/networks
     paths: /metadata.annotations[k8s.v1.cni.cncf.io/networks]
-    assumed: the pod has one network
+    assumed: the pod gets no additional networks
   # A pod from a real cluster has its sidecars already.
   - name: sidecar.istio.io/inject
     paths: /metadata.{annotations,labels}[sidecar.istio.io/inject]
@@ -188,28 +188,28 @@ fields:
   rows:
   - name: updateStrategy.rollingUpdate.maxUnavailable
     except: [1]
-    assumed: pods are replaced one by one, as without the feature gate MaxUnavailableStatefulSet
+    assumed: pods are replaced one by one, as if the feature gate MaxUnavailableStatefulSet were off
 
 - of: HorizontalPodAutoscaler
   rows:
   - name: metrics.containerResource.container
-    assumed: all CPU of a pod counts for its busiest container, and all memory for its first
+    assumed: all CPU use of a pod is attributed to its busiest container, and all memory use to its first
 
 - of: Service
   rows:
   - name: ports.protocol
     only: [SCTP]
-    assumed: a port for SCTP carries nothing
+    assumed: a port for SCTP carries no traffic
   - name: externalName
     except: ["*.cluster.local", "*.cluster.local."]
-    assumed: a name outside the cluster has its CNAME record but no address, so connections to it fail
+    assumed: a name outside the cluster resolves to a CNAME record but no address, so connections to it fail
   - name: loadBalancerSourceRanges
     except: [0.0.0.0/0]
     assumed: the load balancer accepts all clients
   - name: the annotation service.beta.kubernetes.io/aws-load-balancer-nlb-target-type
     paths: /metadata.annotations[service.beta.kubernetes.io/aws-load-balancer-nlb-target-type]
     only: [ip]
-    assumed: the load balancer sends to nodes, not to pods
+    assumed: the load balancer sends requests to nodes, not directly to pods
   # The API server gives both families to a headless Service without a selector.
   - name: ipFamilies=IPv6
     paths: ipFamilies
@@ -245,7 +245,7 @@ fields:
     assumed: no certificate is checked, and HTTP is not redirected to HTTPS
   - name: backend.resource
     paths: "{defaultBackend,rules.http.paths.backend}.resource"
-    assumed: only Services are backends
+    assumed: only Services work as backends
   - name: the annotation nginx.ingress.kubernetes.io/*
     paths: /metadata.annotations[nginx.ingress.kubernetes.io/*]
     except: ["false"]
@@ -256,15 +256,15 @@ fields:
   rows:
   - name: the annotation scheduler.alpha.kubernetes.io/taints
     paths: /metadata.annotations[scheduler.alpha.kubernetes.io/taints]
-    assumed: its value is valid
+    assumed: the annotation's value is accepted without validation
   - name: the annotation scheduler.alpha.kubernetes.io/preferAvoidPods
     paths: /metadata.annotations[scheduler.alpha.kubernetes.io/preferAvoidPods]
-    assumed: its value is valid
+    assumed: the annotation's value is accepted without validation
   - name: podCIDR
     paths: podCIDR podCIDRs
     # The nodes of a saved cluster keep their ranges.
     unless: {metadata.uid: "*"}
-    assumed: the addresses of pods follow the node's number
+    assumed: the addresses of pods are computed from the node's number
 
 - of: Namespace
   rows:
@@ -272,7 +272,7 @@ fields:
     paths: /metadata.labels[pod-security.kubernetes.io/enforce-version]
     only: [v1.0, v1.1, v1.2, v1.3, v1.4, v1.5, v1.6, v1.7, v1.8, v1.9, v1.10, v1.11,
       v1.12, v1.13, v1.14, v1.15, v1.16, v1.17, v1.18]
-    assumed: versions before v1.19 do not check the annotations for seccomp
+    assumed: the seccomp annotations, which policy versions before v1.19 use, are not checked
   - name: the label istio-injection
     paths: /metadata.labels[istio-injection]
     only: [enabled]
@@ -289,7 +289,7 @@ fields:
     setting: "`webhook`"
   - name: the annotation scheduler.alpha.kubernetes.io/node-selector
     paths: /metadata.annotations[scheduler.alpha.kubernetes.io/node-selector]
-    assumed: pods get no selector, as without the admission plugin PodNodeSelector
+    assumed: pods get no node selector, as if the admission plugin PodNodeSelector were off
 
 - of: PersistentVolumeClaim
   rows:
@@ -302,10 +302,10 @@ fields:
   rows:
   - name: "{azureFile,cephfs,fc,flexVolume,flocker,glusterfs,iscsi,nfs,photonPersistentDisk,portworxVolume,quobyte,rbd}
       {scaleIO,storageos}"
-    assumed: the volume starts empty, shares no files with others, and every node can mount it
+    assumed: the volume starts empty, shares no files with other volumes, and can be mounted on every node
   - name: hostPath.type
     except: [DirectoryOrCreate, FileOrCreate]
-    assumed: a missing path is created, as a file for `File` and else as a folder
+    assumed: a missing path is created, as a file for the type `File` and as a folder for other types
   - name: readOnly
     paths: "{awsElasticBlockStore,azureDisk,cinder,csi,gcePersistentDisk}.readOnly"
     assumed: the volume is writable unless its mount has `readOnly`
@@ -352,7 +352,7 @@ fields:
   - name: handler
     paths: /handler
     except: [runc]
-    assumed: every node has the handler, and it runs containers as runc does
+    assumed: every node has the handler, and the handler runs containers as runc does
 
 - of: CustomResourceDefinition
   rows:
