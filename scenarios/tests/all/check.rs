@@ -125,7 +125,7 @@ fn the_node_of_a_single_replica_is_left_out_only_once_its_outage_is_shown() {
 
     let report = check("drain,upgrade");
     let left_out = each(&report["only_on_alike"], "/name");
-    assert!(folder.read("out/check/check.txt").contains(&format!("but for {} single replicas", left_out.len())));
+    assert!(folder.read("out/check/check.txt").contains(&format!("except for {} single replicas", left_out.len())));
     assert_eq!(folder.read("out/check/check.html").matches(">not tried<").count(), left_out.len());
 
     assert_eq!(check("drain")["only_on_alike"], json!([]));
@@ -237,7 +237,9 @@ fn causes_of_one_failure_are_mended_in_one_copy_and_each_shows_its_own_part() {
     let remedies = [0, 1].map(|cause| &report["causes"][cause]["remedies"][0]["worked"][0]);
     assert_eq!(remedies.map(|remedy| each(&remedy["changes"], "/patch/metadata/name")), [["single"], ["strict"]]);
     assert_eq!(remedies.map(|remedy| &remedy["verdict"]["level"]), ["degraded"; 2]);
-    assert!(folder.read("out/check/check.txt").contains("tried with upgrade, together with those of other causes"));
+    assert!(
+        folder.read("out/check/check.txt").contains("tried with upgrade, together with the remedies for other causes")
+    );
 }
 
 #[test]
@@ -347,7 +349,7 @@ fn odd_changes_get_an_answer_or_a_clear_refusal() {
 fn empty_nodes_are_named_and_the_worst_is_drawn_and_ranked_first() {
     let folder = Folder::new("check-empty-nodes");
     folder.write("all.json", &deployment("web", 2, &plain()).to_string());
-    folder.run("check all.json --nodes 3 --only node,drain").says("in 2 safe failures, the nodes had no pod");
+    folder.run("check all.json --nodes 3 --only node,drain").says("in 2 safe failures, the affected nodes had no pod");
 
     // One of them is empty with the first seed.
     for node in ["worker-1", "worker-2", "worker-3"] {

@@ -28,7 +28,7 @@ impl Assumed {
     pub(crate) fn of(cluster: &Cluster, change: Option<&BothSides>, survey: &Survey, unaffected: usize) -> Self {
         let left_out = (unaffected > 0).then(|| {
             let (others, nodes) = (counted(unaffected, "workload"), counted(cluster.nodes.0.len(), "node"));
-            format!("{others} without a tie to the change are not simulated; the rest run on {nodes}")
+            format!("{others} with no connection to the change are not simulated; the other workloads run on {nodes}")
         });
         let untried = survey.plan.assumed.iter().cloned().chain(of_empty_nodes(survey));
         let mut all = Assumed {
@@ -60,7 +60,9 @@ impl Serialize for Assumed {
 fn of_empty_nodes(survey: &Survey) -> Option<String> {
     let safe = survey.failures.iter().filter(|tried| tried.verdict.level == Level::Safe);
     let count = safe.filter(|tried| tried.forks.iter().all(|fork| hits_only_empty_nodes(&tried.asked, fork))).count();
-    (count > 0).then(|| format!("in {}, the nodes had no pod that would have to move", counted(count, "safe failure")))
+    (count > 0).then(|| {
+        format!("in {}, the affected nodes had no pod that would have to move", counted(count, "safe failure"))
+    })
 }
 
 /// What the questions assume, once for each kind.

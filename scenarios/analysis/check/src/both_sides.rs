@@ -108,7 +108,7 @@ fn without_change(
     // An interrupted check compares nothing.
     if count > 0 && after.not_reached + before.not_reached == 0 {
         after.plan.short_cuts.push(format!(
-            "tried only with the change: {count} of {} failures, which hit no pod that it concerns",
+            "tried only with the change: {count} of {} failures, because they hit no pod that the change affects",
             all.len()
         ));
     }
@@ -154,6 +154,7 @@ fn of_new_nodes(saved: &Nodes, fork: &Fork) -> Option<String> {
     let saved: BTreeSet<&str> = saved.0.iter().map(|node| node.name.as_str()).collect();
     let all = fork.session().world().objects(objects::Kind::Node);
     let new = names(all.iter().map(|node| &*node.meta().name).filter(|name| !saved.contains(name)));
-    (!new.is_empty())
-        .then(|| format!("new nodes are lost only with their zone, and are not drained or upgraded: {new}"))
+    (!new.is_empty()).then(|| {
+        format!("these new nodes are lost only together with their zone, and are not drained or upgraded: {new}")
+    })
 }

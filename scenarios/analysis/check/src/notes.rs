@@ -33,7 +33,7 @@ impl NoteEntry {
         let place = self.place.as_ref().map_or(String::new(), |place| format!("{place}: "));
         match (&self.mattered_in, self.note.kind) {
             (Some(question), _) => format!("{place}{}; that does harm in `{question}`", self.note),
-            (None, NoteKind::Protection) => format!("{place}{}; no trial has a new finding from that", self.note),
+            (None, NoteKind::Protection) => format!("{place}{}; this caused no new finding in any trial", self.note),
             (None, _) => format!("{place}{}", self.note),
         }
     }

@@ -179,7 +179,7 @@ fn belongs(action: &Action, origin: &Origin) -> String {
             format!("if the chart has a budget, enable it in {file}; else add this template")
         }
         (Tool::Helm, Action::Delete(_)) => format!("set the values in {file} that turn off {}", manifest.file),
-        (Tool::Helm, _) => format!("set the values in {file} with which {} renders this", manifest.file),
+        (Tool::Helm, _) => format!("set the values in {file} so that {} renders this", manifest.file),
         (_, Action::Budget { .. }) => format!("add it to {file}"),
         (_, Action::Delete(_)) => format!("remove the object at {manifest}"),
         _ => format!("merge it into {manifest}"),

@@ -136,8 +136,12 @@ impl Plan {
         match nodes.zones() {
             zones if zones.len() > 1 => zones.iter().for_each(|zone| add(Kind::Zone, format!("lose zone/{zone}"))),
             _ if !scope.has(Kind::Zone) => {}
-            zones if zones.is_empty() => plan.assumed.push("no zone is lost: the nodes have no zone label".to_owned()),
-            zones => plan.assumed.push(format!("the only zone, {}, is not lost: nothing would be left", names(zones))),
+            zones if zones.is_empty() => {
+                plan.assumed.push("the loss of a zone is not tried: the nodes have no zone label".to_owned())
+            }
+            zones => plan
+                .assumed
+                .push(format!("the loss of the only zone, {}, is not tried: no nodes would be left", names(zones))),
         }
 
         if scope.has(Kind::Node) || scope.has(Kind::Drain) {
@@ -212,10 +216,11 @@ impl Plan {
         self.only_on_alike = self.untouched.keys().cloned().collect();
         let singles = match self.omitted_singles().len() {
             0 => String::new(),
-            count => format!(", but for {} whose outage the upgrade shows", counted(count, "single replica")),
+            count => format!(", except for {} whose outage the upgrade shows", counted(count, "single replica")),
         };
         self.short_cuts.push(format!(
-            "{} of {} nodes are not tried alone: their pods have no risk that those of the others lack{singles}",
+            "{} of {} nodes are not tried alone: their pods have the same risks as pods on the nodes that are \
+             tried{singles}",
             self.alike.len(),
             nodes.0.len()
         ));
@@ -249,7 +254,7 @@ impl Plan {
         let failed = stored.iter().filter_map(|object| object.as_node()).filter(|node| !node.ready());
         let failed: BTreeSet<&str> = failed.map(|node| &*node.meta.name).collect();
         if !failed.is_empty() {
-            self.assumed.push(format!("not tried, because they are not ready: {}", names(&failed)));
+            self.assumed.push(format!("these nodes are not tried, because they are not ready: {}", names(&failed)));
         }
         nodes.0.iter().map(|node| node.name.clone()).filter(|name| !failed.contains(name.as_str())).collect()
     }

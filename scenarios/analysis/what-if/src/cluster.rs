@@ -276,20 +276,27 @@ impl Cluster {
         let mut lines = Vec::from_iter(self.derived().map(str::to_owned));
         lines.extend(self.derivation.iter().flat_map(|it| &it.fitted_pools).flat_map(|pools| pools.needs.clone()));
         lines.extend(self.provisioning.assumed.iter().chain(self.observed.get().into_iter().flatten()).cloned());
-        let start = format!("containers start as on a {} cluster", self.spec["profile"].as_str().unwrap_or("laptop"));
+        let start = format!(
+            "container start-up times come from the {} profile",
+            self.spec["profile"].as_str().unwrap_or("laptop")
+        );
         if let Some(derivation) = &self.derivation {
             lines.extend(saved_cluster::unread(&self.saved));
             lines.extend(derivation.derived.assumed.iter().cloned());
-            let work = if self.spec["kubelet"]["programs_work"] == false { "" } else { "and probes work, and " };
-            lines.push(format!("{start}, and their programs {work}answer as soon as they run"));
+            let work =
+                if self.spec["kubelet"]["programs_work"] == false { "" } else { "and probes work, and programs " };
+            lines.push(format!("{start}; programs {work}answer as soon as they start"));
             return lines;
         }
 
         lines.extend(self.unknowns.get().cloned().unwrap_or_else(|| saved_cluster::unknowns(&self.saved)));
-        lines.push(format!("{start}, and their programs answer as soon as those of saved pods did"));
+        lines.push(format!("{start}; programs take as long to answer as they did in your saved pods"));
         if let count @ 1.. = self.saved.supposed.len() {
             let them = if count == 1 { "it" } else { "them" };
-            lines.push(format!("{} that the files lack: `wavetank import` lists {them}", counted(count, "object")));
+            lines.push(format!(
+                "wavetank added {} that the files lack; `wavetank import` lists {them}",
+                counted(count, "object")
+            ));
         }
         lines
     }
@@ -318,7 +325,9 @@ impl Cluster {
         }
         if self.saved.objects.iter().any(|it| it["metadata"]["annotations"][import::operators::MADE_BY].is_string()) {
             return Some(
-                "in a script, a stand-in does not take over an operator's pods, so its verdict may differ".into(),
+                "in a script, the workload that stands in for an operator does not take over that operator's saved \
+                 pods, so the script's verdict may differ"
+                    .into(),
             );
         }
         let names = names_from(folder, &self.paths).ok()?;
@@ -399,7 +408,7 @@ impl Cluster {
             let refused = &session.refused().others;
             let all = names(refused.iter().map(|it| Unjudged::from(it).who));
             return Vec::from_iter(
-                refused.first().map(|first| format!("left out: {all}; of the first, {}", first.why)),
+                refused.first().map(|first| format!("left out: {all}; the reason for the first one: {}", first.why)),
             );
         }
 

@@ -87,8 +87,8 @@ impl Derivation {
                 };
                 self.fitted_pools = count.is_none().then_some(pools);
                 format!(
-                    "the cluster is derived from the manifests{nodes}{provided}; `[[cluster.pools]]` in \
-                     wavetank.toml describes your own nodes"
+                    "the cluster is derived from the manifests{nodes}{provided}; to describe your own nodes, use \
+                     `[[cluster.pools]]` in wavetank.toml"
                 )
             }
         };

@@ -77,8 +77,11 @@ impl NodeChanges {
         }
         for (pod, refusal) in &memory.refused {
             let is_about_types = matches!(refusal, Refusal::NoType { .. } | Refusal::TooLarge);
-            let advice =
-                if is_about_types { "; `[[cluster.karpenter.types]]` in wavetank.toml adds types" } else { "" };
+            let advice = if is_about_types {
+                "; add instance types with `[[cluster.karpenter.types]]` in wavetank.toml"
+            } else {
+                ""
+            };
             let owner = pod.split_once('/').and_then(|pod| after.find_owner(pod));
             changes.refused.entry(format!("{refusal}{advice}")).or_default().extend(owner.cloned());
         }
@@ -120,7 +123,11 @@ pub(crate) fn describe(all: &[NodeChanges], purpose: Purpose, chosen: usize, det
     .duration();
     let (count, nodes) = (one.drained.len(), counted(chosen, "node"));
     let differs = all.iter().any(|it| it.drained != one.drained || it.started != one.started);
-    let seed = if differs { format!(" That is with seed {}; others differ.", one.seed) } else { String::new() };
+    let seed = if differs {
+        format!(" This is the result with seed {}; other seeds differ.", one.seed)
+    } else {
+        String::new()
+    };
 
     let mut lines = Vec::from_iter(match purpose {
         Purpose::Upgrade if count > 0 => Some(format!("The upgrade drains {count} of {nodes}, the last after {time}.")),
@@ -138,7 +145,8 @@ pub(crate) fn describe(all: &[NodeChanges], purpose: Purpose, chosen: usize, det
     if let Some(Delay { workload, drains, seconds }) = one.slowest.as_ref().filter(|_| purpose == Purpose::Upgrade) {
         let (drains, time) = (counted(*drains, "drain"), Range(*seconds, *seconds).duration());
         lines.push(format!(
-            "{workload} holds the drains up the longest: its pods leave last in {drains}, after {time} in all."
+            "{workload} delays the drains the most: its pods are the last to leave in {drains}, taking {time} in \
+             total."
         ));
     }
     if !one.started.is_empty() {

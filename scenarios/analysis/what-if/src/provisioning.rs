@@ -116,8 +116,8 @@ impl Provisioning {
         let read = BTreeSet::from_iter(self.pools.iter().map(|pool| &*pool.name));
         let all = Some(names(of_nodes | &read)).filter(|all| !all.is_empty()).map(|all| format!(" (pools {all})"));
         let mut lines = vec![format!(
-            "Karpenter{} starts the cheapest type that wavetank knows, and the node joins after 1m; `--autoscaler \
-             off` leaves it out",
+            "Karpenter{} starts the cheapest instance type that wavetank knows, and the node joins after 1m; \
+             `--autoscaler off` turns Karpenter off",
             String::from_iter(all)
         )];
         let types = InstanceType::list_bundled();
@@ -125,7 +125,7 @@ impl Provisioning {
         let unknown = names(BTreeSet::from_iter(unknown));
         if !unknown.is_empty() {
             lines.push(format!(
-                "the built-in instance types lack {unknown}, and are taken to meet the requirements on that"
+                "the built-in instance types lack {unknown}, and are assumed to meet any requirement on these labels"
             ));
         }
         let unread = BTreeSet::from_iter(self.unread.iter().map(|one| one.who.name.as_str()));

@@ -254,7 +254,7 @@ fn no_remedy_lowers_the_limits_of_an_autoscaler() {
     let applied = after_apply(&folder, &deployment("shop", 1, "100m"));
 
     assert!(scaled.worked.is_empty() && applied.worked.is_empty());
-    advises(&scaled, "shop", "cap what it can serve");
+    advises(&scaled, "shop", "cap the load that it can serve");
     advises(&applied, "shop", "leave `replicas` out");
 }
 

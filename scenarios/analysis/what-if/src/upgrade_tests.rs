@@ -93,7 +93,9 @@ fn gke_keeps_a_batch_in_one_zone_and_does_not_wait_for_spot_machines() {
     let (by_zone, _) = ask(&folder, "upgrade --max-surge 3");
     assert!(by_zone.level == Level::Degraded && !by_zone.findings[0].lacks_node(), "{by_zone:#?}");
     assert_eq!(ask(&folder, "upgrade --max-surge 3 --cloud aks").0.level, Level::Outage);
-    assert!(assumed(&folder, "interrupt west").contains("whatever their budgets say; the machines are off 30s"));
+    assert!(
+        assumed(&folder, "interrupt west").contains("regardless of their disruption budgets; the machines are off 30s")
+    );
 
     let spot =
         cluster(&[deployment("shop", 3, "3")], &[], &[labels[0], "label nodes --all cloud.google.com/gke-spot=true"]);

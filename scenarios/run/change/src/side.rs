@@ -52,7 +52,7 @@ impl Side {
         // A README beside the manifests is no part of the change.
         let is_no_object = |it: &&LeftOut| ["file", render::UNRENDERED, render::NOTE].contains(&&*it.what);
         let left_out = saved.left_out.iter().filter(|it| !is_no_object(it) && !it.is_undefined());
-        side.left_out.splice(..0, left_out.map(|it| format!("the change is without {}: {}", it.what, it.reason)));
+        side.left_out.splice(..0, left_out.map(|it| format!("left out of the change: {}: {}", it.what, it.reason)));
         side
     }
 

@@ -128,7 +128,8 @@ impl Collection {
                 return Err((line, cause.to_owned()));
             }
             Some(_) if !stream.text.ends_with('\n') => {
-                self.left_out.add("end of a file", "the last line has no end; the file may have been cut off");
+                self.left_out
+                    .add("end of a file", "the last line does not end with a newline; the file may have been cut off");
             }
             _ => {}
         }

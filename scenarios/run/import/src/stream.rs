@@ -210,9 +210,9 @@ fn is_noise(line: &str) -> bool {
 
 /// Errors of the YAML reader that quote the text, which may be a value of a Secret, with what is said instead.
 const QUOTING: [(&str, &str); 3] = [
-    ("unknown anchor", "it refers to an unknown anchor; texts that begin with * need quotes"),
+    ("unknown anchor", "it refers to an unknown anchor; strings that begin with * need quotes"),
     ("cannot decode", "a value does not have the type of its tag"),
-    ("invalid map key", "a mapping is used as a key; texts that begin with { need quotes"),
+    ("invalid map key", "a mapping is used as a key; strings that begin with { need quotes"),
 ];
 
 /// Translates `line 3: did not find expected key`, whose lines are those of the part.

@@ -186,7 +186,7 @@ fn damaged_files_are_refused_with_line_and_cause() {
     let secret = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: a\nstringData:\n  a: *hunter2\n  b: c\n  d: e\n";
     assert_eq!(
         error(secret.into()),
-        "dump, line 1: it is not valid YAML: it refers to an unknown anchor; texts that begin with * need quotes"
+        "dump, line 1: it is not valid YAML: it refers to an unknown anchor; strings that begin with * need quotes"
     );
     let chart = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: {{ .Values.name }}\n";
     assert!(error(chart.into()).contains("helm template"));

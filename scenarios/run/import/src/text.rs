@@ -16,7 +16,10 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
             .decode_without_bom_handling_and_without_replacement(&bytes[mark..])
             .ok_or_else(|| match encoding == UTF_8 {
                 true => not_text(&bytes),
-                false => format!("it is not text in UTF-8, nor in {}, as which it begins", encoding.name()),
+                false => format!(
+                    "it is not text in UTF-8; it begins like {}, but is not valid in that encoding either",
+                    encoding.name()
+                ),
             })?
             .into_owned(),
     };

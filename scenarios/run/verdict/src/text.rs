@@ -67,8 +67,8 @@ fn without_findings(all: &Verdicts) -> String {
     };
     let short = match all.notes.len() {
         0 => short,
-        1 => format!("{short} See the note for what this does not show."),
-        count => format!("{short} See the {count} notes for what this does not show."),
+        1 => format!("{short} See the note for what this verdict does not cover."),
+        count => format!("{short} See the {count} notes for what this verdict does not cover."),
     };
     if !all.deleted.is_empty() {
         let deleted = names(&all.deleted);

@@ -174,7 +174,7 @@ changes:
   # Notes, which pass.
   - name: a shorter hook that is still long enough
     after: {web/spec/template/spec/containers/0/lifecycle/preStop/sleep/seconds: 3}
-    says: has a shorter preStop hook; no trial has a new finding
+    says: has a shorter preStop hook; this caused no new finding in any trial
   - name: a read-only root file system
     after: {web/spec/template/spec/containers/0/securityContext: {readOnlyRootFilesystem: true}}
     says: gets readOnlyRootFilesystem; whether its program works with that is not simulated

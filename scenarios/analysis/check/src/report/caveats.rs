@@ -54,29 +54,41 @@ pub(super) fn group_unjudged(check: &Check, is_changed: bool) -> Vec<Group> {
 
 pub(super) fn group_assumptions(check: &Check) -> Vec<Group> {
     let moved = names(BTreeSet::from_iter(check.change.iter().flat_map(|it| &it.by_chance).map(|one| &one.who)));
-    let moved = (!moved.is_empty())
-        .then(|| format!("new findings of {moved} do not count: the change weakens no rule that places their pods"));
+    let moved = (!moved.is_empty()).then(|| {
+        format!(
+            "new findings of {moved} do not count: they come from where pods happened to land, and the change \
+             weakens no scheduling rule for those pods"
+        )
+    });
     let of_cluster = match check.is_derived {
-        true => "About the cluster; to use your own, save it and run `wavetank check cluster.yaml -f PATH`",
-        false => "About the cluster; `[cluster]` in wavetank.toml sets what its files do not say",
+        true => {
+            "About the cluster; to check your real cluster instead, save it to a file and run `wavetank check \
+             cluster.yaml -f PATH`"
+        }
+        false => "About the cluster; use `[cluster]` in wavetank.toml to set what the saved files do not say",
     };
     let ignored = check.assumptions.lines();
     let of_programs = format!(
-        "{} of the simulator; `--details` lists them, and `--strict` fails for them",
+        "{} of the simulator; `--details` lists them, and `--strict` fails if there are any",
         counted(ignored.len(), "simplification")
     );
 
     let assumed = &check.assumed;
     let groups = [
         (
-            "About the change; add what it lacks to its files",
+            "About the change; to replace these assumptions, add what is missing to its files",
             moved.into_iter().chain(assumed.of_change.clone()).collect(),
             false,
         ),
         (of_cluster, assumed.of_cluster.clone(), false),
-        ("Left out to save time; `--every-workload --every-node` tries all", assumed.of_short_cuts.clone(), false),
         (
-            "The times and steps of each failure; `--details` lists them, and `wavetank what-if` takes others",
+            "Left out to save time; `--every-workload --every-node` tries everything",
+            assumed.of_short_cuts.clone(),
+            false,
+        ),
+        (
+            "The times and steps of each failure; `--details` lists them, and `wavetank what-if` lets you choose your \
+             own",
             assumed.of_failures.clone(),
             true,
         ),

@@ -87,7 +87,7 @@ fn list_sections(review: &Review, check: &Check, medium: Medium, charts: Charts)
         }
         add("Worse", Answer, ITEMS, Items(items::list_findings(check, Status::Open)));
         let added = Items(items::list_findings(check, Status::Added));
-        add("Weak points of added workloads, which pass the gate", Caveat, ITEMS / 2, added);
+        add("Weak points of added workloads, which do not fail this check", Caveat, ITEMS / 2, added);
         add("Better", Caveat, ITEMS, Items(change.better.iter().map(items::improvement).collect()));
     } else {
         add("What users would notice", Answer, ROWS, harm);
@@ -108,7 +108,7 @@ fn list_sections(review: &Review, check: &Check, medium: Medium, charts: Charts)
     // In a saved cluster, the names of zones and nodes are those that the reader knows.
     let of_failures = if check.is_derived || check.change.is_some() { Detail } else { Caveat };
     add(
-        "Failures by harm, with the workloads that they hit",
+        "Failures by harm, with the number of workloads that each one hits",
         of_failures,
         ITEMS,
         Table(tables::tabulate_failures(check)),

@@ -84,7 +84,7 @@ pub(super) fn list_causes(check: &Check, maximum: usize) -> Vec<Item> {
 
 fn describe_lone_controllers(all: &[&Entry]) -> String {
     let who = names(all.iter().map(|entry| &entry.who));
-    format!("{} of the API server without a route, such as controllers: {who}", counted(all.len(), "client"))
+    format!("{} of the API server without a route from users, such as controllers: {who}", counted(all.len(), "client"))
 }
 
 fn about_remedies(cause: &Cause, maximum: usize) -> Vec<String> {
@@ -94,7 +94,7 @@ fn about_remedies(cause: &Cause, maximum: usize) -> Vec<String> {
     let only_freed = found().filter(|found| found.best().is_none()).flat_map(|found| &found.worked);
     let only_freed = names(only_freed.flat_map(|remedy| &remedy.helps));
     if !only_freed.is_empty() {
-        lines.push(format!("maxUnavailable: 1 lets the drain finish, but does no good to {only_freed}"));
+        lines.push(format!("maxUnavailable: 1 lets the drain finish, but does not help {only_freed}"));
     }
     let unhelped = names(found().flat_map(|found| found.unhelped()));
     if !unhelped.is_empty() {
@@ -118,7 +118,7 @@ fn about_remedies(cause: &Cause, maximum: usize) -> Vec<String> {
     }
     parts.push(format!(", tried with {}", names(best().map(|(question, _)| question))));
     if cause.remedies.iter().any(|tried| tried.with_other_remedies) {
-        parts.push(", together with those of other causes".to_owned());
+        parts.push(", together with the remedies for other causes".to_owned());
     }
     let left = best().flat_map(|(_, remedy)| &remedy.verdict.findings);
     let left = left.filter(|one| one.worst.is_serious() && helped.contains(&one.worst.who));

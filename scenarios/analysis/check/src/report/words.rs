@@ -95,7 +95,8 @@ pub(super) fn overview(review: &Review, check: &Check) -> Vec<String> {
     let has_tally = !check.is_derived && check.coverage.judged > 0;
     let Some(change) = &check.change else {
         let first = match check.coverage.total() {
-            0 => "The files have no Deployment, StatefulSet or DaemonSet; name the folder that has yours.".to_owned(),
+            0 => "The files have no Deployment, StatefulSet or DaemonSet; name the folder with your workloads."
+                .to_owned(),
             _ => tried(review, check),
         };
         return [first].into_iter().chain(has_tally.then(|| tally(&check.survey) + ".")).collect();
@@ -197,7 +198,8 @@ fn of_failures(check: &Check) -> String {
             format!("{level} only for {} with one replica.", counted(controllers, "controller"))
         }
         None if check.level == Level::Degraded && check.survey.unanswered.is_empty() => {
-            "Degraded at the worst: some pods are missing for a while, and others answer their requests.".to_owned()
+            "Degraded at the worst: some pods are missing for a while, but the remaining pods answer the requests."
+                .to_owned()
         }
         None => format!("{}.", tally(&check.survey)),
     };
@@ -225,9 +227,9 @@ fn of_change(check: &Check, change: &Comparison) -> String {
 
     let is_accepted = !change.accepted.is_empty() || change.verdict.accepted.iter().any(|one| one.worst.until_end);
     let mut line = if is_accepted {
-        "Accepted: the change does only harm that an exception allows.".to_owned()
+        "Accepted: the change does harm, but exceptions allow all of it.".to_owned()
     } else if check.coverage.not_judged.iter().any(|one| one.is_changed) {
-        "Accepted: an exception allows that a part of the change is not judged.".to_owned()
+        "Accepted: a part of the change is not judged, and an exception allows that.".to_owned()
     } else if change.is_empty {
         "Same: the change alters nothing that is simulated.".to_owned()
     } else {
@@ -244,7 +246,7 @@ fn of_change(check: &Check, change: &Comparison) -> String {
         line.push_str(&format!(" It weakens {}.", counted(protections, "protection")));
     }
     if let count @ 1.. = check.notes.len() - protections {
-        line.push_str(&format!(" Not simulated: {} of it.", counted(count, "part")));
+        line.push_str(&format!(" Not simulated: {} of the change.", counted(count, "part")));
     }
     line
 }

@@ -146,6 +146,7 @@ pub fn describe_absent<'a>(saved: &Saved, objects: impl Iterator<Item = &'a Valu
     let known = BTreeSet::from_iter(saved.objects.iter().map(subject));
     let absent = objects.map(subject).filter(|who| !known.contains(who));
     let absent = names(absent.map(|who| format!("{}/{}", who.kind.to_lowercase(), who.name)));
-    (!absent.is_empty())
-        .then(|| format!("not deleted, as the saved cluster lacks them: {absent}; -n names their namespace"))
+    (!absent.is_empty()).then(|| {
+        format!("not deleted, as the saved cluster lacks them: {absent}; use -n if they are in another namespace")
+    })
 }

@@ -35,10 +35,14 @@ pub(super) fn asked(places: &[&str], nodes: &[&Node], steps: &str, mut assumed: 
     let nodes: Vec<String> = nodes.iter().map(|node| node.name.clone()).collect();
     let is_part = places.contains(&"of") || places.iter().any(|place| place.ends_with('%'));
     if is_part {
-        assumed.push(format!("`{}` are the first: {}", places.join(" "), names(nodes.iter().map(|it| host(it)))));
+        assumed.push(format!(
+            "`{}` selects the first matching nodes: {}",
+            places.join(" "),
+            names(nodes.iter().map(|it| host(it)))
+        ));
     }
     if !failed.is_empty() && steps.contains("restart(") {
-        assumed.push(format!("what was saved as not ready works again after a restart: {failed}"));
+        assumed.push(format!("nodes that were saved as not ready work again after a restart: {failed}"));
     }
     let zones = places.iter().filter_map(|place| place.strip_prefix("zone/")).filter(|_| !is_part);
     let steps = format!("let nodes = {};\n{steps}{SETTLE}", array(&nodes));
@@ -130,15 +134,15 @@ pub(super) fn consolidate(provisioning: &Provisioning, all: &Nodes, places: &[&s
     let refuse = |why: &str| Err(QuestionError::value("consolidate", why));
     if nodes.is_empty() {
         return refuse(
-            "none of these nodes has the label karpenter.sh/nodepool; ask about a saved cluster, or give the label to \
+            "none of these nodes has the label karpenter.sh/nodepool; use a saved cluster, or add the label to \
              `[[cluster.pools]]` in wavetank.toml",
         );
     }
     if !provisioning.has_karpenter {
         return refuse("Karpenter is left out by `--autoscaler`, or by `[cluster]` in wavetank.toml");
     }
-    let prices =
-        "prices are those of AWS in us-east-1, and a spot node costs 40% of that; yours may choose other types";
+    let prices = "prices are those of AWS in us-east-1, and a spot node costs 40% of that; your Karpenter may choose \
+                  other instance types";
     let asked = asked(places, &nodes, "consolidate_nodes(nodes);\n", vec![prices.to_owned()]);
     Ok(Asked { zones: Vec::new(), purpose: Purpose::Consolidation, ..asked })
 }
@@ -154,27 +158,30 @@ pub(super) fn interrupt(
     let spot = spot.or_else(|| nodes.iter().find_map(|node| clouds::spot_of_cloud(&node.labels)));
     let notice = options.take("--notice").or(spot.map(|spot| spot.notice)).unwrap_or("2m");
     let (flags, method) = if spot.is_none_or(|spot| spot.is_drained) {
-        ("", "the nodes are drained at the notice")
+        ("", "the nodes are drained when the interruption notice arrives")
     } else {
-        (" --disable-eviction", "pods are ended at the notice, whatever their budgets say")
+        (
+            " --disable-eviction",
+            "pods are deleted when the interruption notice arrives, regardless of their disruption budgets",
+        )
     };
 
     let is_of_karpenter = nodes.iter().all(|node| clouds::karpenter_pool(&node.labels).is_some());
     let (course, joining) = if is_of_karpenter && provisioning.has_karpenter {
         let mark = format!("--overwrite {}={}", Mark::LABEL, Mark::Interrupted.value());
         let notice = format!("for node in nodes {{\n    kubectl(`label node ${{node}} {mark}`);\n}}\n");
-        (notice + INTERRUPTION, "Karpenter starts nodes for their pods at the notice".to_owned())
+        (notice + INTERRUPTION, "Karpenter starts nodes for their pods as soon as the notice arrives".to_owned())
     } else if is_of_karpenter {
         let plan = format!("at(\"+\" + setting(\"replacement\", \"{EARLY_REPLACEMENT}\"), replace);\n");
         (
             format!("{REPLACE}{plan}{INTERRUPTION}"),
-            format!("others like them join within {EARLY_REPLACEMENT} of the notice"),
+            format!("replacement nodes join within {EARLY_REPLACEMENT} of the notice"),
         )
     } else {
         let wait = format!("run_for(setting(\"replacement\", \"{REPLACEMENT}\"));\n");
         (
             format!("{REPLACE}{INTERRUPTION}{wait}replace.call();\n"),
-            format!("others like them join {REPLACEMENT} after that"),
+            format!("replacement nodes join {REPLACEMENT} after that"),
         )
     };
 
@@ -236,8 +243,8 @@ fn new_nodes(all: &Nodes, count: usize, size: &str) -> String {
 }
 
 fn assumed_of_new(size: &str) -> String {
-    let resized = "; they reserve as much for the system, and take as many pods, as the saved ones";
-    format!("the machines of new nodes run already{}", if size.is_empty() { "" } else { resized })
+    let resized = "; they have the same system reservations and pod limit as the saved nodes";
+    format!("new nodes need no time to boot{}", if size.is_empty() { "" } else { resized })
 }
 
 /// The nodes in an order in which their zones take turns.

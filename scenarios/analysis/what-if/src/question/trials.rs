@@ -19,9 +19,10 @@ pub(super) fn read_trial(name: &str) -> Result<Question, QuestionError> {
         Trial::References => None,
         Trial::Rollout => return Ok(Question { steps: also_at_minimum(&steps), ..Question::default() }),
         Trial::MassDrain => Some("in the mass drain, all workers drain at once, and their replacements join 1m later"),
-        Trial::Crowding => {
-            Some("in the crowding trial, pods share one node unless a rule parts them; it is off for 1m")
-        }
+        Trial::Crowding => Some(
+            "in the crowding trial, a workload's pods share one node unless a scheduling rule separates them; \
+             that node is then off for 1m",
+        ),
     };
     Ok(Question { steps, assumed: Vec::from_iter(assumed.map(str::to_owned)), ..Question::default() })
 }

@@ -78,8 +78,8 @@ pub(super) fn upgrade(
         let pools =
             names(BTreeSet::from_iter(drifted.iter().filter_map(|node| Some(format!("pool/{}", node.pool()?)))));
         assumed.push(format!(
-            "Karpenter ({pools}): all nodes drift at once, and it replaces them within its budgets; the question ends \
-             after 10m without progress, unless it waits for a schedule or a time limit"
+            "Karpenter ({pools}): all nodes drift at once, and Karpenter replaces them within its budgets; the \
+             simulation ends after 10m without progress, unless Karpenter is waiting for a schedule or a time limit"
         ));
     }
 
@@ -246,7 +246,7 @@ impl<'a> Pool<'a> {
         };
         let result = match self.on_timeout {
             OnTimeout::Skip => "its node is skipped",
-            OnTimeout::Stop => "the upgrade stops (`--on-timeout skip` goes on)",
+            OnTimeout::Stop => "the upgrade stops (`--on-timeout skip` skips the node instead)",
             OnTimeout::Force => "the pods are deleted",
         };
         parts.push(format!("if a drain {drain}, {result}"));

@@ -110,7 +110,8 @@ pub(super) fn scale(
     namespace: Option<&str>,
 ) -> Result<Question, QuestionError> {
     let (kind, name) = workload.split_once('/').unwrap_or(("deployment", workload));
-    let mut assumed = vec!["images that a node has not pulled yet take as long as their size says".to_owned()];
+    let mut assumed =
+        vec!["if a node does not have an image yet, the time to pull it depends on the image's size".to_owned()];
     let object = match SCALABLE.into_iter().find(|scalable| means(kind, scalable)) {
         Some(full) => only(named(saved, kind, name, namespace), &full.to_lowercase(), name)?,
         None if kinds::kind_of(kind, &[]).is_ok() => return Err(QuestionError::NotScalable(kind.to_owned())),
@@ -130,7 +131,7 @@ pub(super) fn scale(
             set
         }
     };
-    let wrong = || QuestionError::value(size, "that is no size; write a number of pods, 3x, 150%, +2 or +25%");
+    let wrong = || QuestionError::value(size, "that is not a valid size; write a number of pods, 3x, 150%, +2 or +25%");
     let count = scaled(size, replicas(object) as f64).ok_or_else(wrong)?;
     if size.ends_with('%') {
         assumed.push(format!("{size} of {} pods means {count:.0} pods in all", replicas(object)));
@@ -141,8 +142,9 @@ pub(super) fn scale(
     };
     if let Some(autoscaler) = within(saved, Some(namespace_of(object))).find(scales_it) {
         let autoscaler = text(&autoscaler["metadata"]["name"]);
-        assumed
-            .push(format!("the load stays as it was saved; the autoscaler {autoscaler} sets the number of pods by it"));
+        assumed.push(format!(
+            "the load stays as it was saved; the autoscaler {autoscaler} sets the number of pods from that load"
+        ));
     }
     let target = format!("{}/{}", text(&object["kind"]).to_lowercase(), text(&object["metadata"]["name"]));
     let command = literal(&command_line(&["scale", &target, "-n", namespace_of(object), "--replicas="]));

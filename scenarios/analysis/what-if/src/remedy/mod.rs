@@ -208,7 +208,11 @@ impl Search<'_> {
                 kept = longer;
             } else {
                 let notes: Vec<String> = own.into_iter().flat_map(|step| step.change.notes).collect();
-                let text = format!("first make room, or {} would lack it; then: {}", names(victims), notes.join("; "));
+                let text = format!(
+                    "first make room on the nodes, or {} would be crowded out; then: {}",
+                    names(victims),
+                    notes.join("; ")
+                );
                 self.advice.entry(text).or_default().insert(who.clone());
             }
         }

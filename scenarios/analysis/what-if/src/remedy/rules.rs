@@ -97,7 +97,8 @@ fn against_undoing(autoscaler: &Value, wanted: i64, desired: i64, asked: &Asked)
     }
     if wanted < desired {
         return Some(Proposal::Advise(format!(
-            "its autoscaler asks for {desired} pods; lower limits would keep {wanted}, but also cap what it can serve"
+            "its autoscaler asks for {desired} pods; lower replica limits would keep it at {wanted}, but would also \
+             cap the load that it can serve"
         )));
     }
     higher_minimum(autoscaler, wanted)
@@ -124,7 +125,9 @@ fn against_loss(finding: &Finding, workload: &Workload<'_>, facts: &Facts, asked
         all.extend(workload.spread(ZONE));
     }
     if !finding.peers.is_empty() {
-        all.push(Proposal::advise("keep the workloads of its service apart by anti-affinity, under one budget"));
+        all.push(Proposal::advise(
+            "keep the workloads of its service apart with anti-affinity, and cover them all with one disruption budget",
+        ));
     }
 
     if finding.needed.as_ref().is_some_and(|needed| matches!(needed.by, NeededBy::Quorum)) {

@@ -34,14 +34,17 @@ pub(super) enum Objection {
 
 impl Display for Objection {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let allow = "`scalable = true` in wavetank.toml allows a patch";
+        let allow = "set `scalable = true` in wavetank.toml, and wavetank will suggest a patch";
         match self {
             Objection::Stated => f.write_str("is marked as not scalable; plan for the downtime, or accept the risk"),
             Objection::OneDisk => {
                 f.write_str("only one node can mount its volume; a second pod needs shared storage, or replication")
             }
             Objection::HoldsData => {
-                write!(f, "holds data, so another replica helps only with replication. If it has that, {allow}")
+                write!(
+                    f,
+                    "holds data, so another replica helps only with replication. If it replicates its data, {allow}"
+                )
             }
             Objection::Singleton => {
                 write!(f, "looks like a singleton, so a second replica may do its work twice. If two can run, {allow}")

@@ -145,7 +145,7 @@ impl<'a> Workload<'a> {
         let compiled = Selector::from_label_selector(&serde_json::from_value(selector.clone()).ok()?).ok()?;
         let object = Target::new("policy/v1", BUDGET, &self.who.namespace, &self.who.name);
         let action = Action::Budget { object, labels: compiled.to_string(), selector };
-        let notes = vec![format!("new, lets one pod of {} go at a time", self.who)];
+        let notes = vec![format!("new, lets only one pod of {} be evicted at a time", self.who)];
         Some(Proposal::Try(vec![Change { action, notes }]))
     }
 

@@ -77,9 +77,9 @@ impl Prepared {
             None => prepared.provided_to_saved(saved, &custom),
         };
         let names = listed(provided.iter().map(qualified));
-        prepared
-            .assumed
-            .extend(names.map(|names| format!("other tools provide what the change needs and lacks: {names}")));
+        prepared.assumed.extend(
+            names.map(|names| format!("other tools are assumed to provide what the change needs and lacks: {names}")),
+        );
         prepared.provided = provided;
         prepared.provided.extend(define_routing(cluster.iter().copied().chain(&prepared.change)));
 
@@ -115,7 +115,8 @@ impl Prepared {
                 }
             }
         }
-        let line = |names| format!("operators restart the pods of {names}, as the spec of their resource changes");
+        let line =
+            |names| format!("operators restart the pods of {names}, because the spec of their custom resource changes");
         self.assumed.extend(listed(restarted).map(line));
     }
 

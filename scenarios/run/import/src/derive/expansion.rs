@@ -88,7 +88,11 @@ impl Expansion {
         let pairs = self.custom.iter().flat_map(|custom| custom.workloads().map(move |made| (&custom.object, made)));
         let names =
             pairs.map(|(of, made)| format!("{} as {}/{}", qualified(of), kind(made).to_lowercase(), name(made)));
-        listed(names).map(|names| format!("operators are not run; by their descriptions, these are tried: {names}"))
+        listed(names).map(|names| {
+            format!(
+                "operators are not run; these custom resources are simulated as ordinary workloads instead: {names}"
+            )
+        })
     }
 
     /// What an API server gets: custom resources only if it has their definition, or gets a stand-in for it.
@@ -142,7 +146,10 @@ fn occasions(object: &Value) -> impl Iterator<Item = &str> {
 
 fn undescribed(object: &Value) -> Inert {
     let table = format!("[operators.\"{}.{}\"]", kind(object), group(text(&object["apiVersion"])));
-    let help = format!("say what it makes below {table} in wavetank.toml; an empty table means no pods");
+    let help = format!(
+        "describe the workloads that its operator creates under {table} in wavetank.toml, or leave that table \
+         empty if it creates no pods"
+    );
     Inert::new(object, "nothing here acts on this kind", &help)
 }
 

@@ -143,8 +143,8 @@ pub(super) fn shared_storage(manifests: &[Value]) -> Option<String> {
     manifests.iter().find(|it| it["provisioner"] == FILE_SYSTEMS || it["spec"]["csi"]["driver"] == FILE_SYSTEMS)?;
     let names = listed(shared_claims(&Vec::from_iter(manifests)).into_iter().map(qualified))?;
     Some(format!(
-        "two pods can mount {names} at once, as in a rollout; on a disk the second would hang, which your \
-         StorageClass in the files would show"
+        "two pods can mount {names} at once, as in a rollout; with a disk that attaches to one node, the second pod \
+         would hang; add your StorageClass to the files to test that"
     ))
 }
 

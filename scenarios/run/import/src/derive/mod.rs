@@ -140,7 +140,9 @@ impl Derived {
         let written_nodes = take_nodes(&mut manifests);
         let nodes = written_nodes.iter().filter_map(describe_node).collect();
         let edits = listed(written_nodes.iter().filter(|it| describe_node(it).is_none()).map(qualified));
-        assumed.extend(edits.map(|names| format!("the nodes are derived, so these manifests are left out: {names}")));
+        assumed.extend(
+            edits.map(|names| format!("wavetank generates the nodes, so these manifests are left out: {names}")),
+        );
         assumed.extend(without_namespace(&manifests));
         assumed.extend(detach(&mut manifests, &[]));
         let schedulers = listed(schedulers(&manifests).into_iter().map(str::to_owned));
@@ -160,7 +162,8 @@ impl Derived {
             lacking.map(|names| format!("the manifests lack {names}, so the pods that need them do not start")),
         );
         let named = listed(provided.iter().filter(|it| !is_cluster_wide(it)).map(qualified));
-        assumed.extend(named.map(|names| format!("other tools provide what the manifests lack: {names}")));
+        assumed
+            .extend(named.map(|names| format!("other tools are assumed to provide what the manifests lack: {names}")));
 
         manifests.extend(provided.iter().cloned());
         manifests.extend(define_routing(manifests.iter()));
@@ -213,7 +216,10 @@ fn without_namespace(manifests: &[Value]) -> Option<String> {
     let namespaced = || manifests.iter().filter(|it| !is_cluster_wide(it) && !is_custom(it));
     let other = namespaced().map(namespace).find(|it| !["", "default", "kube-system"].contains(it))?;
     let names = listed(namespaced().filter(|it| namespace(it).is_empty()).map(qualified))?;
-    Some(format!("without a namespace, and so in default and not in {other}: {names}; -n names their namespace"))
+    Some(format!(
+        "these objects have no namespace, so they are in default and not in {other}: {names}; use -n to set their \
+         namespace"
+    ))
 }
 
 /// Lets derived nodes get the images that real ones must have already. Returns whether there are any.
@@ -254,9 +260,10 @@ fn detach(manifests: &mut Vec<Value>, around: &[&Value]) -> Vec<String> {
         }
     }
 
-    let foreign = foreign.map(|names| format!("left out, as the files lack the Services that they call: {names}"));
+    let foreign =
+        foreign.map(|names| format!("left out, because the Services that they call are not in the files: {names}"));
     foreign
         .into_iter()
-        .chain(listed(gated).map(|names| format!("the readiness gates of {names} open at once")))
+        .chain(listed(gated).map(|names| format!("the readiness gates of {names} pass at once")))
         .collect()
 }

@@ -45,7 +45,7 @@ pub(super) fn describe_needs(sides: &[Vec<Demand<'_>>]) -> Vec<String> {
         let who = if has_change { subject(demand, *surges) } else { format!("moving a pod of {}", demand.name) };
         Some(format!("{who} needs room for {pods} of {}", describe_size(demand)?))
     });
-    widest.into_iter().chain(largest).map(|line| format!("{line}; the derived nodes were made to allow that")).collect()
+    widest.into_iter().chain(largest).map(|line| format!("{line}; wavetank chose the nodes to allow that")).collect()
 }
 
 /// Its CPUs and its GiB. [1/1000]

@@ -264,7 +264,7 @@ fn classes(cluster: &mut Cluster, ephemeral: &EphemeralClaims) {
             "metadata": {"name": class}, "provisioner": provisioner(claim), "reclaimPolicy": "Delete",
             "volumeBindingMode": if waits { "WaitForFirstConsumer" } else { "Immediate" },
         });
-        missing.insert(class.to_owned(), (object, created(claim).to_owned(), subject(claim, "has it")));
+        missing.insert(class.to_owned(), (object, created(claim).to_owned(), subject(claim, "uses it")));
     }
 
     // Each new pod of such a workload needs a new volume, and gets it as the saved one did.
@@ -284,7 +284,7 @@ fn classes(cluster: &mut Cluster, ephemeral: &EphemeralClaims) {
         let new = || json!({"metadata": {"name": name}, "provisioner": NOBODY, "reclaimPolicy": "Delete"});
         let (class, ..) = missing
             .entry(name.to_owned())
-            .or_insert_with(|| (new(), created(claim).to_owned(), subject(claim, "has it")));
+            .or_insert_with(|| (new(), created(claim).to_owned(), subject(claim, "uses it")));
         if class["provisioner"] == NOBODY {
             class["provisioner"] =
                 Some(provisioner(volume)).filter(|it| *it != NOBODY).unwrap_or(ZONAL_STAND_IN).into();

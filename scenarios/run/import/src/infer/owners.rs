@@ -79,7 +79,7 @@ pub(super) fn infer(cluster: &mut Cluster, left_out: &mut LeftOuts) {
                 }
             };
             let Some(first) = owner.dependents.first() else { continue };
-            let reason = subject(cluster.at(*first), "has it as owner");
+            let reason = subject(cluster.at(*first), "names it as its owner");
             let since = owner.since(cluster);
             cluster.infer_as((&owner.api_version, &owner.kind_name), object, &since, reason);
         }

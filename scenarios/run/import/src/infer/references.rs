@@ -139,9 +139,9 @@ pub(crate) fn references(spec: &Value) -> Vec<Reference<'_>> {
             found.extend(mounted(Kind::Secret, &source["secret"], "name", volume_name, spec));
         }
     }
-    found.extend(reference(Kind::ServiceAccount, spec, "serviceAccountName", "runs as it"));
-    found.extend(reference(Kind::PriorityClass, spec, "priorityClassName", "has it"));
-    found.extend(reference(Kind::RUNTIME_CLASS, spec, "runtimeClassName", "has it"));
+    found.extend(reference(Kind::ServiceAccount, spec, "serviceAccountName", "uses it"));
+    found.extend(reference(Kind::PriorityClass, spec, "priorityClassName", "uses it"));
+    found.extend(reference(Kind::RUNTIME_CLASS, spec, "runtimeClassName", "uses it"));
     found.retain(|reference| reference.name != ROOT_CA);
     found
 }

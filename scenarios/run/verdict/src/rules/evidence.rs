@@ -54,8 +54,11 @@ fn shrunk_quorum(inventory: &Inventory, who: &Subject) -> Option<Unjudged> {
     let majority = roles::needs(inventory, who).filter(|_| who.kind == "StatefulSet")?.of(members);
     let is_below = (1..majority).contains(&inventory.desired(who)) && inventory.stated(who).needs.is_none();
 
-    let why = format!("it is scaled below its quorum of {majority}, which works only if the other members sign off");
-    is_below.then(|| Unjudged::new(who.clone(), why, "remove one member at a time, or state `needs` in wavetank.toml"))
+    let why = format!(
+        "it is scaled below its quorum of {majority}, which works only if the departing members deregister from \
+         the group"
+    );
+    is_below.then(|| Unjudged::new(who.clone(), why, "remove one member at a time, or set `needs` in wavetank.toml"))
 }
 
 fn has_run(inventory: &Inventory, who: &Subject) -> bool {

@@ -184,14 +184,15 @@ impl Sides<'_> {
     fn find_doubt(&self, breakage: &Breakage<'_>) -> Option<&'static str> {
         let evidence = if let Client::Workload { evidence, .. } = breakage.path.from { Some(evidence) } else { None };
         match &breakage.link {
-            _ if evidence == Some(Evidence::Usual) => Some("nothing shows that it looks up names"),
+            _ if evidence == Some(Evidence::Usual) => Some("nothing shows that the client uses DNS"),
             BrokenLink::NoService { service } if self.before.list_backends(service).is_empty() => {
                 may_be_made_elsewhere(self.inventory, service).then_some("other files or an operator may create it")
             }
             BrokenLink::NoService { service } => {
                 let mut backends = self.before.list_backends(service).into_iter();
                 let is_retired = backends.all(|(who, _)| !self.after.workloads().contains_key(who));
-                (is_retired && evidence == Some(Evidence::File)).then_some("only a file of its settings names it")
+                (is_retired && evidence == Some(Evidence::File))
+                    .then_some("only a configuration file of the client names the Service")
             }
             BrokenLink::NoPods { service } => {
                 may_be_made_elsewhere(self.inventory, service).then_some("other files or an operator may create them")

@@ -188,7 +188,7 @@ fn compare_workload(who: &Subject, old: &Object, new: &Object, is_autoscaled: bo
         if has_only_new_ports(earlier, container) {
             let text =
                 format!("declares or probes other ports{place}, but has the same image, arguments and variables");
-            notes.push(Note::about_unsimulated(who, text + "; its program is assumed to listen at them"));
+            notes.push(Note::about_unsimulated(who, text + "; its program is assumed to listen on the new ports"));
         }
     }
     notes
@@ -217,7 +217,7 @@ fn compare_namespaces(inventory: &Inventory) -> Vec<Note> {
         let new = inventory.session.world().object(Kind::Namespace, &old.key())?;
         let lost = old.meta().labels.iter().filter(|(key, _)| new.meta().labels.get(*key).is_none());
         let lost = Reason::names(lost.map(|(key, _)| key));
-        let text = format!("loses the label {lost}; a Gateway or a policy in other files may select it by that");
+        let text = format!("loses the label {lost}; a Gateway or a policy in other files may select it by that label");
         (!lost.is_empty()).then(|| Note::about_unsimulated(&Subject::new("Namespace", &old.key()), text))
     };
     list_objects(inventory, Kind::Namespace, true).iter().filter_map(describe).collect()
@@ -295,7 +295,7 @@ fn compare_budgets(inventory: &Inventory) -> Vec<Note> {
             let text = match budgets.min_by_key(|group| count_spare(&group.object)) {
                 None => format!("loses its disruption budget {}", budget.name),
                 Some(new) if count_spare(&new.object) > count_spare(old) => {
-                    format!("has a disruption budget, {}, that lets more pods go at once", new.who.name)
+                    format!("has a disruption budget, {}, that lets more pods be evicted at once", new.who.name)
                 }
                 Some(_) => continue,
             };
