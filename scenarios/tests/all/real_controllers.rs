@@ -129,7 +129,7 @@ fn with_real_python_what_cannot_be_judged_is_named() {
     let faults =
         ["--fault=long-crash: create secrets/fruit", "--fault=error: create secrets/fruit", "--fault=down: step 9"];
     let outcome = explore(&folder, "exits", &faults).ends(2).says("0 harmless, 0 harmful (0 findings), 3 not judged");
-    outcome.says("exited with code 7").says("cannot go on during this fault: step 2").says("no such write or step");
+    outcome.says("exited with code 7").says("cannot continue during this fault: step 2").says("no such write or step");
 
     let mistyped = prepare("mistyped", &[CREATE, "kubectl label configmap friut a=b"]);
     explore(&mistyped, "none", &[]).ends(2).prints_error("`kubectl label configmap friut a=b` fails");

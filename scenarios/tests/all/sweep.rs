@@ -150,7 +150,7 @@ fn shards_that_are_empty_begin_with_an_error_or_disagree_are_merged_alike() {
         for step in 0..2 { run_for(\"1s\"); measure(\"seed\", n, if n == 1 { \"s\" } else { \"ms\" }); }";
     fs::write(folder.0.join("lab.rhai"), script).unwrap();
     let sweep = "sweep lab.rhai --set n=0,1,2 --seeds 1";
-    folder.run(&format!("{sweep} --out whole")).ends(2).says("are in no figure");
+    folder.run(&format!("{sweep} --out whole")).ends(2).says("are not included in the metrics");
     assert!(folder.files("whole")["runs.csv"].starts_with(b"n,seed,ending,messages,seed_,"));
     for shard in 1..=4 {
         folder.run(&format!("{sweep} --shard {shard}/4 --out p{shard}")).says("wavetank merge");
@@ -221,7 +221,7 @@ fn results_of_other_scripts_versions_and_options_are_refused() {
     fs::write(&path, text.replacen("\"sweep\":1", "\"sweep\":99", 1)).unwrap();
     folder.run("merge a").ends(2).says("another version of wavetank");
     fs::write(&path, "hello\n").unwrap();
-    folder.run("merge a").ends(2).says("no results file of a sweep");
+    folder.run("merge a").ends(2).says("not a results file of a sweep");
     folder.run("sweep lab.rhai --out a --restart").ends(2).says("is kept");
 }
 

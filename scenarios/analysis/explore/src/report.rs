@@ -63,7 +63,7 @@ fn one(finding: &Finding, attempts: u64, flags: &str) -> String {
         out += &format!("  smallest      {}\n", run(file));
     }
     let lines = counted(smallest.text.lines().count(), "line");
-    out += &format!("\n  {lines}, after trying {}:\n\n", counted(smallest.scripts, "script"));
+    out += &format!("\n  shrunk to {lines}, after trying {}:\n\n", counted(smallest.scripts, "script"));
     let indented = smallest.text.lines().map(|line| format!("    {line}").trim_end().to_owned() + "\n");
     out += &indented.collect::<String>();
     out

@@ -65,9 +65,12 @@ impl Header {
         if self.version != other.version {
             Err(format!("were made by wavetank {}, and this is {}", other.version, self.version))
         } else if self.sha256 != other.sha256 {
-            Err(format!("are of another script, or of {} before it or a file that it reads was changed", other.script))
+            Err(format!(
+                "come from another script, or from {} before it or a file that it reads was changed",
+                other.script
+            ))
         } else if let Some((name, _)) = scheduler {
-            Err(format!("are of the scheduler configuration {name} before it was changed"))
+            Err(format!("come from the scheduler configuration {name} before it was changed"))
         } else if self.arguments != other.arguments {
             Err(format!("were made with {}, not with {}", arguments(other), arguments(self)))
         } else {

@@ -39,7 +39,7 @@ impl Shard {
         match numbers {
             Some((number, count)) if (1..=count).contains(&number) => Ok(Shard { number, count }),
             Some((0, _)) => Err("shards are counted from 1: the first of eight is 1/8".to_owned()),
-            _ => Err(format!("{text:?} is no shard; the second of eight is 2/8")),
+            _ => Err(format!("{text:?} is not a shard; the second of eight is 2/8")),
         }
     }
 

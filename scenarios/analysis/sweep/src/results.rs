@@ -250,7 +250,7 @@ pub fn delete(folder: &Path) -> Result<(), String> {
         let line = first_line(&path)?;
         let is_cut_header = line.starts_with('\0') || line.bytes().zip(*b"{\"sweep\":").all(|(a, b)| a == b);
         if format_of(&line).is_none() && (is_whole(&line) || !is_cut_header) {
-            return Err(format!("{} is no results file of a sweep and is kept; {REMEDY}", path.display()));
+            return Err(format!("{} is not a results file of a sweep and is kept; {REMEDY}", path.display()));
         }
         fs::remove_file(&path).map_err(|error| cannot("delete", &path, &error))?;
     }
@@ -291,7 +291,7 @@ fn header(path: &Path) -> Result<Option<Header>, String> {
         return Ok(None);
     }
     match format_of(&line) {
-        None => Err(format!("{} is no results file of a sweep; {REMEDY}", path.display())),
+        None => Err(format!("{} is not a results file of a sweep; {REMEDY}", path.display())),
         Some(format) if format != u64::from(FORMAT) => {
             Err(format!("{} was written by another version of wavetank; {REMEDY}", path.display()))
         }

@@ -123,7 +123,7 @@ impl Verdict {
         Some(match self {
             Verdict::Harmless | Verdict::Recovered | Verdict::Finding(..) => return None,
             Verdict::NotReached => "this run had no such write or step".to_owned(),
-            Verdict::Impossible(failure) => format!("the workload cannot go on during this fault: {failure}"),
+            Verdict::Impossible(failure) => format!("the workload cannot continue during this fault: {failure}"),
             Verdict::Setback(setback, _) => setback.to_string(),
             Verdict::Crashed(report) => report.message.clone(),
             Verdict::Interrupted => "the search was interrupted".to_owned(),
@@ -186,12 +186,14 @@ pub fn text(baseline: &Baseline, tried: &[Tried], findings: &[Finding<'_>], time
     let retry = duration::text(times.retry);
     if recovered > 0 {
         out += &format!(
-            "{recovered} of the harmless ones ended differently at first, but not with {retry} more to recover.\n"
+            "{recovered} of the harmless faults left a different state at first, but the controller recovered when \
+             given {retry} more.\n"
         );
     }
     if harmful > 0 {
         out += &format!(
-            "Each finding came twice, and outlasted {retry}. If the controller retries later, raise --retry-time.\n"
+            "Each finding occurred twice, and was still there after {retry}. If the controller retries later, raise \
+             --retry-time.\n"
         );
     }
     out
@@ -239,11 +241,15 @@ pub fn explain_baseline(error: &BaselineError) -> Option<(String, Vec<String>, S
                 Setback::NotStarted(_) => "the command is split into words, and no shell runs it",
                 Setback::Setup { .. } => "the files of --setup are applied in their order, to a new cluster",
                 Setback::Exited(_) => {
-                    "a controller must keep running. Apply its CRDs with --setup FILE, and take --jobs 1 if it listens on a fixed port"
+                    "a controller must keep running. Apply its CRDs with --setup FILE, and use --jobs 1 if it listens \
+                     on a fixed port"
                 }
-                Setback::Silent(_) => "it must use the file in KUBECONFIG; if it starts slowly, raise --settle-time",
+                Setback::Silent(_) => {
+                    "the controller must use the file in KUBECONFIG; if it starts slowly, raise --settle-time"
+                }
                 Setback::Unsettled(_) => {
-                    "a controller that keeps writing cannot be compared; if it only needs longer, raise --settle-time"
+                    "runs cannot be compared if the controller keeps writing; if it only needs more time, raise \
+                     --settle-time"
                 }
             };
             (setback.to_string(), Some(record), advice.to_owned())
@@ -265,7 +271,7 @@ pub fn explain_baseline(error: &BaselineError) -> Option<(String, Vec<String>, S
         BaselineError::TooManyWrites { found, limit } => (
             format!("the controller makes {found} writes, and the limit is {limit}"),
             None,
-            "take a smaller workload".into(),
+            "use a smaller workload".into(),
         ),
         BaselineError::Differs(object, record) => {
             let advice = format!("{}; --ignore '{object}' leaves the object out", advise_patience(record));

@@ -158,8 +158,8 @@ fn check_figures(sweep: &Sweep<'_>, here: &Record, packed: &Packed) -> Result<()
     };
     let message = format!("with the files of the ConfigMap, the run with seed {} {difference}", here.seed);
     Err(Diagnostic::new(message).with_hint(
-        "the ConfigMap has the files that the script reads; let it read those that it only lists, or put the \
-         folder into the image and start `wavetank sweep --shard I/N` there",
+        "the ConfigMap has only the files that the script reads; make the script also read the files that it only \
+         lists, or put the folder into the image and start `wavetank sweep --shard I/N` there",
     ))
 }
 

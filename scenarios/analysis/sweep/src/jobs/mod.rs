@@ -259,7 +259,7 @@ fn seconds(text: &str) -> Result<u64, String> {
 
 /// A size in MiB, as Slurm and Kubernetes write it: `2G` and `2Gi` are the same.
 fn mebibytes(text: &str) -> Result<u64, String> {
-    let wrong = || format!("{text:?} is no size; write it like 500M or 2G");
+    let wrong = || format!("{text:?} is not a size; write it like 500M or 2G");
     let end = text.find(|letter: char| !letter.is_ascii_digit()).ok_or_else(wrong)?;
     let number: u64 = text[..end].parse().map_err(|_| wrong())?;
     let unit = match text[end..].to_ascii_uppercase().trim_end_matches('B').trim_end_matches('I') {

@@ -23,7 +23,7 @@ const MERGE_LOG: &str = "merge.log";
 pub(super) fn option(text: &str) -> Result<String, String> {
     match text {
         "" => Err("an option is needed, such as --partition=long".to_owned()),
-        _ if text.contains('\n') => Err("an option of sbatch has one line".to_owned()),
+        _ if text.contains('\n') => Err("an option of sbatch must be on one line".to_owned()),
         _ if text.starts_with('-') => Ok(text.to_owned()),
         _ => Ok(format!("--{text}")),
     }
@@ -86,7 +86,7 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     if whole.to_string_lossy().contains('%') {
         let help = "choose a folder without % with --out";
         return Err(Diagnostic::new(format!(
-            "Slurm takes the % in {} for a pattern, and writes no log files there; {help}",
+            "Slurm treats the % in {} as a pattern, and writes no log files there; {help}",
             whole.display()
         )));
     }

@@ -25,7 +25,7 @@ pub fn figures(report: &Report) -> Option<spread::Chart> {
     let panel = |summary: &Summary| {
         let rows = report.table.configurations.iter().zip(&summary.spreads).take(ROWS);
         let is_share = summary.is_share();
-        let detail = if is_share { "share of runs; bar: where the true share is" } else { "" };
+        let detail = if is_share { "share of runs; bar: 95 % confidence interval" } else { "" };
         spread::Panel {
             title: title(summary),
             detail: detail.to_owned(),

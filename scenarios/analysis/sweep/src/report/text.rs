@@ -155,7 +155,7 @@ fn best_of(report: &Report, best: &Best) -> String {
     };
     match names.as_slice() {
         [only] => format!("Best: {only}.\n"),
-        _ => format!("Best: {}{more}; between these, chance decides.\n", names.join(", ")),
+        _ => format!("Best: {}{more}; the differences between these may be due to chance.\n", names.join(", ")),
     }
 }
 
@@ -184,7 +184,10 @@ fn most_important(summary: &Summary, effects: &Effects) -> String {
 fn left_out(report: &Report) -> &'static str {
     let ended_early = |end: &Ending| matches!(end, Ending::Stopped(_) | Ending::Crashed(_));
     match report.loosest.is_some() && report.table.runs().any(|(_, run)| ended_early(&run.end)) {
-        true => "Runs that were stopped or crashed are in no figure; with them, the figures might be worse.\n",
+        true => {
+            "Runs that were stopped or crashed are not included in the metrics; with them, the results might be \
+             worse.\n"
+        }
         false => "",
     }
 }
@@ -193,8 +196,8 @@ fn left_out(report: &Report) -> &'static str {
 fn precision(report: &Report) -> String {
     let Some(loosest) = &report.loosest else { return String::new() };
     if loosest.is_enough {
-        return "The seeds are enough: more of them would hardly change these figures. Medians are known to 5 %,\n\
-                95th percentiles to 10 %, shares to 5 points.\n"
+        return "The seeds are enough: more of them would hardly change these results.\n\
+                Medians are known to within 5 %, 95th percentiles to 10 %, and shares to 5 percentage points.\n"
             .to_owned();
     }
     let label = report.table.configurations.get(loosest.configuration).map(|one| report.table.label(one));
@@ -204,10 +207,11 @@ fn precision(report: &Report) -> String {
             format!("is only known to be between {} and {}", percent(low), percent(high))
         }
         (Some(low), Some(high)) => format!("is only known to be between {} and {}", number(low), number(high)),
-        _ => "is not known from so few runs".to_owned(),
+        _ => "cannot be estimated from so few runs".to_owned(),
     };
     format!(
-        "More seeds would help: the {} of {}{of} {known}.\nAbout {} seeds should be enough; only the new ones run.\n",
+        "More seeds would help: the {} of {}{of} {known}.\n\
+         About {} seeds should be enough; only the new seeds will be run.\n",
         loosest.statistic, loosest.figure, loosest.seeds
     )
 }
