@@ -99,7 +99,7 @@ fn record(run: &Run, task: Task) -> Record {
     Record { at, end, figures, lines, assumptions, ..empty(task, Ending::Held) }
 }
 
-/// The figures of `wavetank compare`, the length of the run, and requests.
+/// The metrics of `sweep --compare`, the length of the run, and requests.
 fn standard(session: &Session) -> Vec<RunFigure> {
     let measures = measures::of(session);
     let wait = |percent| measures.wait(percent).map(|wait| wait as f64 / 1e9);

@@ -1,6 +1,6 @@
 //! Reads the scheduler's decisions about a pod from a trace: from the file of a finished run, or from a current run.
 //!
-//! Both read the trace as lines, so that `wavetank explain` and the script function `explain` always agree.
+//! Both read the trace as lines, so that `why --scheduling` and the script function `explain` always agree.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufRead;

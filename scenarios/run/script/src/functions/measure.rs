@@ -1,4 +1,4 @@
-//! Figures about the placement of pods, as in `wavetank compare`, and the script's own, for `wavetank sweep`.
+//! Metrics about the placement of pods, as in `sweep --compare`, and the script's own, for `wavetank sweep`.
 
 use rhai::{Dynamic, Map};
 use simulation::transcript::Kind;
@@ -32,7 +32,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Objects,
         signatures: &["placement()"],
         summary: "Measures how the pods are distributed over the nodes now, and how long they waited for a node. \
-            `wavetank compare` shows the same metrics side by side. Returns a map:\n\n\
+            `wavetank sweep --compare` shows the same metrics side by side. Returns a map:\n\n\
             | field | value |\n\
             |---|---|\n\
             | `pods`, `pending` | the numbers of pods with a node and without one |\n\
