@@ -124,8 +124,8 @@ fn mistakes_are_named_at_once() {
     for (call, message) in [
         (r#"crash("deployment/wbe")"#, "no deployment `wbe` in the namespace `default`; there are web"),
         (r#"health("service/web", "all", "500")"#, "there are kubernetes"),
-        (r#"crash("0 of app=web")"#, "is no number of pods"),
-        (r#"partition("app=web", "etcd")"#, "cannot be the other side"),
+        (r#"crash("0 of app=web")"#, "is not a number of pods"),
+        (r#"partition("app=web", "etcd")"#, "cannot be the other end"),
         (r#"clock_skew("app=web", "1s")"#, "names pods, which this function does not take"),
         (r#"fail_requests("app=web", 50)"#, "at most 1, not 50"),
         (r#"wait("deployment/web", "Ready")"#, r#"wait for one of "Available""#),

@@ -331,11 +331,11 @@ error: `run_for` needs a duration, not the number 15
   ╭─ script.rhai:3:3
 3 │ c.run_for(15);
   │   ^^^^^^^
-  ╰─ help: a duration is text with a unit: \"15s\" for seconds
+  ╰─ help: write a duration as a string with a unit: \"15s\" for seconds
 ";
     assert_eq!(shown.stderr, expected);
     let cases = [
-        ("cluster(#{ nodes: 100000 });", "`nodes` is at most 20000", "script.rhai:1:12"),
+        ("cluster(#{ nodes: 100000 });", "`nodes` must be at most 20000", "script.rhai:1:12"),
         ("cluster(#{ etcd: 2 });", "1, 3, 5 or 7 members, not 2", "^^^^"),
         ("let c = cluster();\nc.kubctl(\"get pods\");", "unknown function `kubctl`", "did you mean `kubectl`?"),
         ("cluster();\nstart(\"get pods -w | wc -l\");", "this is kubectl, not a shell", ".stdout"),

@@ -171,7 +171,7 @@ fn pods_that_do_not_fit_are_counted() {
         r#"cluster(#{ nodes: 2 }); kubectl("create deployment web --image=nginx --replicas=40"); run_for("20s");"#;
     let folder = played("figure-counted", script);
     draw(&folder, "rows = ['web']\nby = 'node'").ends(0).says("Rows: worker-1 (").says("), worker-2 (");
-    draw(&folder, "rows = [{ row = 'web', counted = false }]").ends(0).prints_error("too high for the size `slide`");
+    draw(&folder, "rows = [{ row = 'web', counted = false }]").ends(0).prints_error("too tall for the size `slide`");
 }
 
 #[test]

@@ -47,7 +47,7 @@ fn names_stay_text() {
 #[test]
 fn other_files_among_the_manifests_are_not_applied() {
     let folder = with_files(&[("web.yaml", WEB), ("compose.yaml", "services: {}\n")]);
-    folder.run("new --tests-for .").ends(0).says("names each manifest").says(COMES_UP);
+    folder.run("new --tests-for .").ends(0).says("lists each manifest by name").says(COMES_UP);
 }
 
 #[test]
@@ -96,8 +96,8 @@ fn an_application_that_does_not_come_up_is_reported() {
 fn a_refusal_names_its_cause_and_writes_nothing() {
     for (name, text, cause) in [
         ("tests/4-drain.rhai", "// mine", "drain.rhai exists already"),
-        ("deploy/web/Chart.yaml", "name: web", "name the folder of its Chart.yaml"),
-        ("deploy/prod/kustomization.yaml", "resources: []", "name the one to test: deploy/prod"),
+        ("deploy/web/Chart.yaml", "name: web", "pass the folder that contains its Chart.yaml"),
+        ("deploy/prod/kustomization.yaml", "resources: []", "pass the one that you want to test: deploy/prod"),
         ("deploy/copy.yaml", &WEB.replace("1.4.0", "2"), "in deploy/copy.yaml and in deploy/web.yaml"),
         ("deploy/web.yaml", &WEB.replace("{name: web}", "{name: '${APP}'}"), "invalid name"),
         ("deploy/web.yaml", "a: b\n c: d", "cannot read deploy/web.yaml"),

@@ -39,9 +39,9 @@ fn only_the_command_line_starts_a_controller() {
     folder.run("run script.rhai --allow-controller python3").ends(2).prints_error("may not start the program `touch`");
     assert!(!folder.files().contains(&"started".to_owned()));
 
-    folder.script(r#"cluster(); hold_watches("kube-scheduler");"#).ends(2).prints_error("is no real controller");
+    folder.script(r#"cluster(); hold_watches("kube-scheduler");"#).ends(2).prints_error("is not a real controller");
     folder.run("explore work.md").ends(2).prints_error("--controller");
-    explore(&folder, "none", &["--fault", "kill:1"]).ends(2).prints_error("names no write");
+    explore(&folder, "none", &["--fault", "kill:1"]).ends(2).prints_error("does not name a write");
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn with_real_python_what_cannot_be_judged_is_named() {
 
     let mistyped = prepare("mistyped", &[CREATE, "kubectl label configmap friut a=b"]);
     explore(&mistyped, "none", &[]).ends(2).prints_error("`kubectl label configmap friut a=b` fails");
-    explore(&folder, "never-rests", &["--settle-time", "2s"]).ends(2).prints_error("has not become quiet within 2s");
+    explore(&folder, "never-rests", &["--settle-time", "2s"]).ends(2).prints_error("has not become idle within 2s");
     let unpermitted = explore(&folder, "exits", &["--service-account", "default"]);
     unpermitted.ends(2).prints_error("list configmaps  → 403 Forbidden");
 }

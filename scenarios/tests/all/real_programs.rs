@@ -199,7 +199,7 @@ fn a_damaged_recording_is_an_error() {
     let folder = with_controller();
     let text = folder.read(RECORDING);
     for (old, new, why) in [
-        ("\"version\":1", "\"version\":2", "it has version 2"),
+        ("\"version\":1", "\"version\":2", "it has format version 2"),
         ("\"ms\"", "ms", "line 3 is damaged"),
         (text.lines().last().unwrap(), "", "lines were removed"),
     ] {
@@ -210,7 +210,7 @@ fn a_damaged_recording_is_an_error() {
     replay(&folder).ends(0);
 
     folder.write(RECORDING, "my notes");
-    record(&folder, "tool").ends(2).prints_error("it is no recording");
+    record(&folder, "tool").ends(2).prints_error("it is not a wavetank recording");
 }
 
 #[test]

@@ -104,9 +104,9 @@ fn kustomize_is_not_started_for_what_it_would_fetch_or_run() {
         with_files(&[("k/patch.yaml", "{apiVersion: builtin, kind: PatchTransformer, path: 'https://a.invalid/p'}")]);
     add_program(&folder, "kustomize");
     for (kustomization, cause) in [
-        ("Resources: ['https://a.invalid/base']", "fetches nothing"),
-        ("transformers: [patch.yaml]", "fetches nothing"),
-        ("configMapGenerator: [{name: a, files: ['a=https://a.invalid/f']}]", "fetches nothing"),
+        ("Resources: ['https://a.invalid/base']", "does not download"),
+        ("transformers: [patch.yaml]", "does not download"),
+        ("configMapGenerator: [{name: a, files: ['a=https://a.invalid/f']}]", "does not download"),
         ("generators: ['{apiVersion: example.com/v1, kind: Own}']", "the plugin Own"),
     ] {
         folder.write("k/kustomization.yaml", kustomization);
@@ -145,7 +145,7 @@ fn a_revision_is_read_without_touching_the_working_tree() {
     let in_hook = ["check", "--base", "main", "deploy", "--only", "drain", "--no-remedies"];
     folder.run_with(&in_hook, |command| command.env("GIT_DIR", ".git")).ends(0).says("Worse");
     folder.write("deploy/web.yaml", &deployment("web", "3").replace("kind", "knid"));
-    gate(&folder, "--base main").ends(1).says("the object lacks kind");
+    gate(&folder, "--base main").ends(1).says("the object has no kind");
 }
 
 #[test]
@@ -268,7 +268,9 @@ fn with_real_helm_random_values_are_no_change() {
 #[test]
 #[ignore = "needs helm"]
 fn with_real_helm_changed_values_are_not_overlooked() {
-    for (file, finding) in [("web/values-prod.yaml", "Worse"), ("prod/values.yaml", "no chart has these values")] {
+    for (file, finding) in
+        [("web/values-prod.yaml", "Worse"), ("prod/values.yaml", "no chart is rendered with these values")]
+    {
         let folder = with_chart();
         folder.write(file, "replicas: 4");
         commit(&folder);
@@ -447,7 +449,7 @@ fn messages_quote_no_password() {
         ("shop.yaml", &application("source: {path: web, repoURL: 'https://me:HUNTER22@a.invalid/shop'}")),
         ("web/web.yaml", &deployment("web", "3")),
     ]);
-    let report = gate(&folder, ".").says("defaults of variables").says("literal source").says("a.invalid/shop");
+    let report = gate(&folder, ".").says("plain variables and defaults").says("literal source").says("a.invalid/shop");
     assert!(!report.stdout.contains("HUNTER22"));
 }
 
@@ -486,7 +488,7 @@ fn with_real_helm_values_are_known_by_their_keys() {
 fn a_gate_that_finds_no_manifests_does_not_pass() {
     let folder = with_files(&[(".k8s/web.yaml", &deployment("web", "3"))]);
     commit(&folder);
-    gate(&folder, "--base main").ends(2).prints_error("a hidden folder counts only if you name it");
+    gate(&folder, "--base main").ends(2).prints_error("a hidden folder is read only if you name it");
 }
 
 #[test]

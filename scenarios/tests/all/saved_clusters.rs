@@ -142,7 +142,7 @@ fn new_pods_get_what_admission_added_and_their_gate_opens_after_its_time() {
         run_for("30s");
         expect(ready.call() == ["api"], "it has opened");"#,
     );
-    assumed(&folder).says("new pods of default:replicaset/api get").says("gates example.com/registered open");
+    assumed(&folder).says("new pods of default:replicaset/api get").says("gates example.com/registered become true");
 }
 
 #[test]
@@ -228,7 +228,7 @@ fn an_unreadable_file_is_named_and_stops_only_manifests() {
     let broken = "apiVersion: v1\nkind: Service\nspec: [\n";
     folder.write("dump/cut.yaml", broken);
     folder.run("import dump").ends(0).says("unreadable file: dump").says("1 Pod");
-    assumed(&folder).says("objects after an error are missing in dump");
+    assumed(&folder).says("objects that follow an error in dump");
     folder.run("import dump/all.json dump/cut.yaml").ends(2).prints_error("cut.yaml, line");
     folder.write("app/cut.yaml", broken);
     folder.write("app/space.yaml", "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}\n");
@@ -362,9 +362,7 @@ fn a_local_volume_that_was_not_saved_stays_on_its_node() {
             vec![node("east", "a"), node("west", "a"), claim.clone(), replica("store", spec.clone(), "10:00:01")],
         )
     };
-    ask(&with(&claim), "drain east")
-        .says("needs a node with kubernetes.io/hostname=east")
-        .says("driver is a local one");
+    ask(&with(&claim), "drain east").says("needs a node with kubernetes.io/hostname=east").says("driver is local");
     claim["metadata"]["annotations"]["volume.kubernetes.io/storage-provisioner"] = "cluster.local/nfs-subdir".into();
     holds(&with(&claim), r#"kubectl("drain east"); run_for("2m"); expect(pods()[0].node == "west", "it has moved");"#);
 }
@@ -379,7 +377,9 @@ fn zones_have_their_old_label_and_a_copied_owner_takes_no_pods() {
     let mut copy = set.clone();
     copy["metadata"]["name"] = "twin".into();
     let folder = saved("old", vec![old, copy, pod("web-old", &set, plain(), "10:00:01"), set]);
-    ask(&folder, "lose zone/a for 1m").says("Outage: replicaset/web").says("copies are left out (1 ReplicaSet)");
+    ask(&folder, "lose zone/a for 1m")
+        .says("Outage: replicaset/web")
+        .says("duplicate workloads are left out (1 ReplicaSet)");
     folder.run("import dump").ends(0).says("1 ReplicaSet: it has the uid of another object");
 }
 
@@ -496,7 +496,7 @@ fn what_changes_in_an_untouched_copy_is_announced() {
     let mut full = node("east", "a");
     full["status"]["conditions"].as_array_mut().unwrap().push(json!({"type": "DiskPressure", "status": "True"}));
     let folder = saved("drift", vec![full, node("west", "b"), replica("web", plain(), "10:00:01")]);
-    assumed(&folder).says("changes by itself: node/east: DiskPressure becomes False\n");
+    assumed(&folder).says("even when nothing is done to it: node/east: DiskPressure becomes False\n");
 }
 
 #[test]
@@ -529,7 +529,7 @@ fn a_saved_webhook_fails_without_its_pod() {
     let policy = replica("policy", plain(), "10:00:01");
     let folder = saved("own-webhook", vec![policy.clone(), service, hook.clone()]);
     folder.run("what-if --cluster dump --seed 1 --no-remedies lose east").says("pods.example.com");
-    assumed(&saved("other-webhook", vec![policy, hook])).says("webhooks without a ready pod");
+    assumed(&saved("other-webhook", vec![policy, hook])).says("webhooks that have no ready pod");
 }
 
 #[test]

@@ -32,7 +32,8 @@ fn a_student_keeps_the_names_and_another_gets_others() {
     let [kim, again, others @ ..] = ["kim", "Kim", "a", "b", "c"]
         .map(|student| typed(&folder, &format!("shell a.md --student {student}"), "").stdout);
     assert!(kim.contains("Make the namespace ") && kim == again && others.iter().any(|other| *other != kim), "{kim}");
-    for (line, expected) in [("--exercise 2", "there is no exercise 2"), ("--replay http://localhost/", "has no part")]
+    for (line, expected) in
+        [("--exercise 2", "there is no exercise 2"), ("--replay http://localhost/", "does not contain")]
     {
         let refused = typed(&folder, &format!("shell a.md {line}"), "");
         assert!(refused.code == Some(2) && refused.stderr.contains(expected), "{}", refused.stderr);

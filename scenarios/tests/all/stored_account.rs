@@ -67,8 +67,8 @@ fn a_file_that_is_damaged_foreign_or_newer_is_refused_and_a_formatted_one_is_rea
         (whole[..whole.len() / 2].to_owned(), "it is damaged: EOF"),
         (whole.replace("\"available\":3", "\"available\":4"), "does not match its checksum"),
         (whole.replace("\"wavetank_account\":1", "\"wavetank_account\":2"), "a newer version of wavetank"),
-        ("[1]".to_owned(), "not the account of a run"),
-        (run("", OUTAGE).read(FILE), "another run"),
+        ("[1]".to_owned(), "not an account file"),
+        (run("", OUTAGE).read(FILE), "a different run"),
     ] {
         folder.write(FILE, &text);
         folder.run("chart").ends(2).prints_error("account.json: ").prints_error(message);

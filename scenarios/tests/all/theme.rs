@@ -75,7 +75,7 @@ fn a_wrong_theme_is_refused_with_its_place() {
         ("[theme.colors]\nready = 'green'", "wavetank.toml:2: `theme.colors.ready`: \"green\" is not a colour"),
         ("[theme.colors]\nredy = '#000'", "did you mean `ready`"),
         ("[theme]\nfont = 'a.rhai'", "not a TrueType or OpenType font"),
-        ("[theme]\nfont = 'Lato'", "`font_family` takes a name"),
+        ("[theme]\nfont = 'Lato'", "use `font_family`"),
         ("[theme]\nfont = '../a.ttf'", "leads outside"),
         ("[theme.words]\n'{} pods' = '{2} Pods'", "uses a value that the label does not have"),
         ("[theme.words]\nready = 1", "must be a text"),

@@ -122,7 +122,7 @@ fn an_applied_limit_holds_until_it_is_raised() {
 #[test]
 fn a_wrong_limit_is_refused() {
     let folder = Folder::new("volumes-wrong");
-    for (limit, message) in [("\"a/b\": 1", "is named like"), ("a: -1", "is a number of volumes")] {
+    for (limit, message) in [("\"a/b\": 1", "must be named like"), ("a: -1", "must be a number of volumes")] {
         folder.script(&format!("cluster(#{{ nodes: [#{{ volume_limits: #{{ {limit} }} }}] }});")).prints_error(message);
     }
 }
@@ -245,7 +245,7 @@ fn saved_limits_block_a_drain_and_hold_for_new_nodes() {
 fn limits_that_were_not_saved_are_named() {
     saved("unsaved", "all,nodes,pvc,pv,sc")
         .run("what-if --cluster dump.json --seed 1 drain worker-1")
-        .says("no attach limits");
+        .says("no volume attach limits");
 }
 
 #[test]

@@ -166,7 +166,7 @@ impl Visit {
         let count = self.reader.count(".start");
         for exercise in 0..count {
             let reader = &mut self.reader;
-            assert!(text(&reader.activate(".start", exercise)).contains("`check` says"));
+            assert!(text(&reader.activate(".start", exercise)).contains("Type `check`"));
             assert!(text(&reader.enter("check")).contains("Not solved yet"), "{exercise}");
             assert!(text(&reader.enter("hint")).starts_with("Hint 1 of"));
             let solution = text(&reader.enter("solution"));

@@ -335,7 +335,7 @@ impl Run {
                 self.ledger[place].read = None;
                 let report = read.and_then(|read| self.session.command_report(read));
                 if report.is_some_and(|report| report.refusals.iter().any(|refusal| refusal.status.is_not_found())) {
-                    return Err(self.lost(place, "is not found by a look that came after"));
+                    return Err(self.lost(place, "is not found by a later read"));
                 }
                 if exit.code == 0 {
                     self.watcher.sometimes().count("an acknowledged write found again");
@@ -461,7 +461,7 @@ impl Run {
                 return Err(wrong.unwrap_or_else(|| Broken {
                     invariant: "it becomes quiet",
                     object: String::new(),
-                    text: "all is as it should be, and still something changes again and again".to_owned(),
+                    text: "the cluster is in its desired state, but something keeps changing".to_owned(),
                 }));
             }
             let until = self.session.now() + CHECK_INTERVAL;
@@ -474,7 +474,7 @@ impl Run {
             let key = Key::new("default", &self.ledger[place].name);
             let there = self.session.world().objects(Kind::ConfigMap).iter().any(|map| map.key() == key);
             if self.ledger[place].acknowledged && !there {
-                return Err(self.lost(place, "is not there in the end"));
+                return Err(self.lost(place, "is missing at the end of the run"));
             }
         }
         Ok(())

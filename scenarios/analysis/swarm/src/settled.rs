@@ -188,7 +188,11 @@ fn deployments(all: &All<'_>) -> Option<Broken> {
         }
         let (wanted, status) = (deployment.spec.replicas, &deployment.status);
         if status.observed_generation != deployment.meta.generation {
-            return eventually("deployments reach what is wanted", object.key(), "its controller has not seen it");
+            return eventually(
+                "deployments reach what is wanted",
+                object.key(),
+                "its controller has not observed its latest generation",
+            );
         }
         let own = sets.iter().filter_map(|set| set.as_replica_set());
         let own = own.filter(|set| set.meta.controller().is_some_and(|by| by.uid == deployment.meta.uid));
@@ -224,7 +228,11 @@ fn sets(all: &All<'_>) -> Option<Broken> {
         let wanted = set.api.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(1);
         let pods = || all.of(set.meta.uid);
         let Some(status) = &set.api.status else {
-            return eventually("stateful sets reach what is wanted", object.key(), "its controller has not seen it");
+            return eventually(
+                "stateful sets reach what is wanted",
+                object.key(),
+                "its controller has not observed its latest generation",
+            );
         };
         let numbers = [status.replicas, status.ready_replicas.unwrap_or(0), status.updated_replicas.unwrap_or(0)];
         let same = status.current_revision == status.update_revision;
@@ -248,7 +256,11 @@ fn daemons(all: &All<'_>) -> Option<Broken> {
     for object in all.world.objects(Kind::DaemonSet) {
         let set = object.as_resource::<DaemonSet>()?;
         let Some(status) = &set.api.status else {
-            return eventually("daemon sets reach what is wanted", object.key(), "its controller has not seen it");
+            return eventually(
+                "daemon sets reach what is wanted",
+                object.key(),
+                "its controller has not observed its latest generation",
+            );
         };
         let wanted = status.desired_number_scheduled;
         let numbers =
@@ -320,7 +332,7 @@ fn endpoints(all: &All<'_>) -> Option<Broken> {
         let key = (service.meta.namespace.to_string(), service.meta.name.to_string());
         let has = ready.remove(&key).unwrap_or_default();
         if has != wanted && !all.given_up.contains(&object.key()) {
-            let text = format!("ready are {wanted:?}, its slices name {has:?}");
+            let text = format!("the ready pods are {wanted:?}, but its EndpointSlices list {has:?}");
             return eventually("endpoints are the ready pods", object.key(), text);
         }
     }

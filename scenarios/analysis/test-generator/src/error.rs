@@ -55,12 +55,12 @@ impl Error {
         match self {
             Error::Unreadable { path, why } => Diagnostic::new(format!("cannot read {path}: {why}")),
             Error::StandardInput => Diagnostic::new("tests cannot read standard input")
-                .with_hint("save the manifests in a file, and name that"),
+                .with_hint("save the manifests in a file, and pass that file instead"),
             Error::Chart(file) => Diagnostic::new(format!("{file} belongs to a Helm chart"))
-                .with_hint("name the folder of its Chart.yaml, with --values if it needs any"),
+                .with_hint("pass the folder that contains its Chart.yaml, and add --values if the chart needs values"),
             Error::Kustomizations { folder, found } => {
                 Diagnostic::new(format!("{folder} has kustomizations in its subfolders"))
-                    .with_hint(format!("name the one to test: {}", found.join(", ")))
+                    .with_hint(format!("pass the one that you want to test: {}", found.join(", ")))
             }
             Error::NoManifests(path) => Diagnostic::new(format!("{path} has no Kubernetes manifests")),
             Error::NoWorkloads => Diagnostic::new(

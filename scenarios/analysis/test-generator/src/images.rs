@@ -118,8 +118,12 @@ fn undeclared_ports(workload: &Workload<'_>, services: &[&Value], notes: &mut Ve
 
     if !named.is_empty() {
         let workload = target(workload.object);
-        let note =
-            |port| format!("{workload} is assumed to listen at port {port}, which only a Service names; is it a typo?");
+        let note = |port| {
+            format!(
+                "{workload} is assumed to listen on port {port}, because a Service targets it, but no container \
+                 declares that port; is it a typo?"
+            )
+        };
         notes.extend(undeclared.iter().map(note));
     }
     undeclared

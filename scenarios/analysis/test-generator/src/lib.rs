@@ -55,7 +55,9 @@ pub fn generate(manifests: &[PathBuf], folder: &Path, options: &render::Options)
 
     let mut notes = sources.notes.clone();
     if application.service_ports().is_empty() {
-        notes.push("the manifests have no Service to send requests to, so the tests cannot show lost ones".to_owned());
+        notes.push(
+            "the manifests have no Service to send requests to, so the tests cannot detect lost requests".to_owned(),
+        );
     }
     let images = images::describe(&application, &project, &mut notes);
     let stand_ins = stand_ins::for_cluster(&application, &project, &mut notes);

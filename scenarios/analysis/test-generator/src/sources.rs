@@ -118,7 +118,8 @@ impl Sources {
         }
         if has_tests {
             self.notes.push(format!(
-                "{folder}/ also contains the tests, so lib/app.rhai names each manifest; add new ones there"
+                "{folder}/ also contains the tests, so lib/app.rhai lists each manifest by name; add new manifests to \
+                 that list"
             ));
             return Ok(manifests);
         }

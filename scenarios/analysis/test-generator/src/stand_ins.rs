@@ -31,14 +31,16 @@ pub(crate) fn for_cluster(application: &Application<'_>, project: &Project, note
 
         let secrets = joined(import::missing_secrets(application.objects).iter().map(kind_and_name), ", ");
         if !secrets.is_empty() {
-            notes.push(format!("the manifests use and lack {secrets}; the tests make them up, and keep their names"));
+            notes.push(format!(
+                "the manifests use {secrets} without defining them; the tests create placeholders with the same names"
+            ));
         }
     }
 
     let own: BTreeSet<String> = application.objects.iter().map(target).collect();
     let assumed = joined(objects.iter().filter(|object| !own.contains(&target(object))).map(kind_and_name), ", ");
     if !assumed.is_empty() {
-        notes.push(format!("assumed to be in the cluster, see lib/cluster.yaml: {assumed}"));
+        notes.push(format!("these objects are assumed to be in the cluster (see lib/cluster.yaml): {assumed}"));
     }
     objects
 }

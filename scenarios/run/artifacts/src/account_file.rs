@@ -40,11 +40,11 @@ pub(crate) enum AccountError {
     Syntax(#[from] serde_json::Error),
     #[error("it is damaged: its content does not match its checksum")]
     Checksum,
-    #[error("it is not the account of a run")]
+    #[error("it is not an account file of wavetank")]
     NoAccount,
-    #[error("it has format {0}, of a newer version of wavetank; this one reads format {VERSION}")]
+    #[error("it has format {0}, which a newer version of wavetank wrote; this version reads format {VERSION}")]
     Newer(u64),
-    #[error("it is the account of another run than the trace beside it")]
+    #[error("it belongs to a different run than the trace in the same folder")]
     OtherRun,
 }
 

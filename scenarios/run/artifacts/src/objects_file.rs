@@ -16,7 +16,7 @@ pub(crate) enum ObjectsError {
     Unreadable(String),
     #[error(transparent)]
     Damaged(#[from] HistoryError),
-    #[error("it belongs to another run than the trace beside it")]
+    #[error("it belongs to a different run than the trace in the same folder")]
     OtherRun,
 }
 

@@ -72,7 +72,7 @@ impl Source for Stored {
             // A trace with another name need not belong to its folder.
             Err(_) if !self.trace.ends_with(TRACE) => Ok(None),
             Err(error) => Err(Unreadable::new(format!(
-                "{}: {error}\nhelp: run the script again, or move this file away to use what the trace has",
+                "{}: {error}\nhelp: run the script again, or move this file away to use only the trace",
                 self.folder().join(name).display()
             ))),
         }
@@ -195,7 +195,7 @@ impl Stored {
             // A trace with another name need not belong to its folder.
             Err(_) if !self.trace.ends_with(TRACE) => derived_account(self),
             Err(error) => Err(format!(
-                "{}: {error}\nhelp: run the script again, or move this file away to use what the trace has",
+                "{}: {error}\nhelp: run the script again, or move this file away to use only the trace",
                 file.path().display()
             )),
         }
@@ -305,10 +305,11 @@ fn trace_of(run: Option<&Path>, how: &str) -> Result<PathBuf, Diagnostic> {
         true => Ok(trace),
         false if run.is_dir() => {
             let message = format!(
-                "{} is not the folder of a run, or of one without its trace: there is no {TRACE} in it",
+                "{} is not the folder of a run, or the run saved no trace: there is no {TRACE} in it",
                 run.display()
             );
-            Err(Diagnostic::new(message).with_hint("`wavetank run SCRIPT` writes one, unless --format leaves it out"))
+            Err(Diagnostic::new(message)
+                .with_hint("`wavetank run SCRIPT` writes a trace, unless --format leaves it out"))
         }
         false => Err(Diagnostic::new(format!("there is no folder {}", run.display()))),
     }
@@ -334,7 +335,7 @@ fn only_run(out: &Path, how: &str) -> Result<PathBuf, Diagnostic> {
     match &runs[..] {
         [only] => Ok(only.join(TRACE)),
         [] => Err(Diagnostic::new(format!("there is no run in {}/", out.display()))
-            .with_hint("`wavetank run SCRIPT` writes one; or name the folder of a run")),
+            .with_hint("create one with `wavetank run SCRIPT`, or name the folder of a run")),
         several => {
             let names: Vec<String> = several.iter().map(|path| path.display().to_string()).collect();
             Err(Diagnostic::new(format!("there are several runs, {}; choose one{how}", names.join(", "))))

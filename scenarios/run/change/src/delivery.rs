@@ -223,15 +223,15 @@ impl<D: Driver> Delivery<'_, D> {
             (_, Some(reason)) => format!(": {reason}"),
             (_, None) => String::new(),
         };
-        let why = format!("this hook fails with and without the change{cause}");
+        let why = format!("this hook fails both with and without the change{cause}");
         let unjudged = Unjudged::new(failure.who, why, "add what it needs to the files");
         self.leave_unjudged(unjudged, !release.base_hooks.contains(&hook));
 
         // The later hooks of the phase have not run, so an edit of one of them must not pass as tried.
         let later = release.select_hooks(phase).into_iter().skip_while(|it| it.manifest != hook).skip(1);
         for edited in later.filter(|it| !release.base_hooks.contains(&it.manifest)) {
-            let why = format!("it runs after {}, which fails with and without the change", subject(hook));
-            let add = "add what that hook needs to the files";
+            let why = format!("it runs after {}, which fails both with and without the change", subject(hook));
+            let add = "add what the failing hook needs to the files";
             self.leave_unjudged(Unjudged::new(subject(edited.manifest), why, add), true);
         }
         false

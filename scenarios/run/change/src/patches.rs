@@ -9,7 +9,7 @@ use crate::manifest::identity;
 pub enum PatchError {
     #[error("{0}")]
     Syntax(String),
-    #[error("a patch lacks kind or metadata.name")]
+    #[error("a patch is missing `kind` or `metadata.name`")]
     Unnamed,
     /// Its values would be part of a printed script, and of messages.
     #[error("the Secret {0} cannot be patched; apply its manifest instead")]

@@ -26,9 +26,9 @@ pub enum FilmError {
     Option(&'static str),
     #[error("`from` is later than `to`, so there is no time to show")]
     Backwards,
-    #[error("this run has etcd alone, so there is no architecture to draw")]
+    #[error("this run has only etcd, so there is no architecture to draw")]
     OnlyEtcd,
-    #[error("the chart `{ARCHITECTURE}` is drawn from the trace, and this cluster keeps only its fingerprint")]
+    #[error("the chart `{ARCHITECTURE}` is drawn from the trace, but this cluster keeps only the trace's fingerprint")]
     NoTrace,
     #[error(transparent)]
     NoStory(#[from] NoStory),
@@ -43,7 +43,7 @@ impl FilmError {
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
             FilmError::NoFrames => Diagnostic::new(format!("only the kind `{ARCHITECTURE}` has frames"))
-                .with_hint("other charts build up with `steps`"),
+                .with_hint("to reveal another chart step by step, use `steps`"),
             _ => Diagnostic::new(self),
         }
     }

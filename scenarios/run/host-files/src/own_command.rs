@@ -91,7 +91,11 @@ fn list_entries(disk: &dyn Disk, root: &Path) -> io::Result<Vec<(PathBuf, Entry)
             size += if let Entry::File { bytes, .. } = entry { bytes.max(BLOCK) } else { BLOCK };
             if size > MAX_BYTES {
                 let limit = MAX_BYTES >> 30;
-                let why = format!("it runs in a copy, and {} has over {limit} GiB; use a fresh clone", root.display());
+                let why = format!(
+                    "the command runs in a copy of the repository, but {} is larger than {limit} GiB; use a fresh \
+                     clone",
+                    root.display()
+                );
                 return Err(io::Error::other(why));
             }
             open.extend((entry == Entry::Folder).then(|| path.clone()));

@@ -63,9 +63,9 @@ impl ProgramError {
     #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
-            ProgramError::NotAllowed(program) => {
-                Diagnostic::new(format!("it needs {program}, which starts only with --allow-run {program}"))
-            }
+            ProgramError::NotAllowed(program) => Diagnostic::new(format!(
+                "it needs {program}, which wavetank starts only if you add --allow-run {program}"
+            )),
             ProgramError::Missing(program) => Diagnostic::new(format!("{program} is not on the PATH"))
                 .with_hint(format!("install {}", program.names())),
             ProgramError::TooSlow(program, limit) => {

@@ -84,9 +84,9 @@ impl RevisionError {
             }
             RevisionError::Unknown(name) => {
                 Diagnostic::new(format!("{name}: no such file or directory, and git knows no such revision"))
-                    .with_hint("a clone in CI often has one commit only; fetch the base branch with its history")
+                    .with_hint("a clone in CI often has only one commit; fetch the base branch with its history")
             }
-            RevisionError::Partial(name) => Diagnostic::new(format!("the clone lacks files of {name}")),
+            RevisionError::Partial(name) => Diagnostic::new(format!("the clone does not have all files of {name}")),
             RevisionError::Git(error) => error.diagnostic(),
         }
     }
@@ -262,7 +262,9 @@ impl Revision {
             Content::Unchanged => return RealDisk.read(path, u64::MAX),
             Content::Missing => {
                 let commit = &self.commit;
-                return Err(io::Error::other(format!("the partial clone lacks it; `git diff {commit}` downloads it")));
+                return Err(io::Error::other(format!(
+                    "it is missing from this partial clone; run `git diff {commit}` to download it"
+                )));
             }
             Content::Filtered(_) => {
                 let name = path.strip_prefix(&blob.repository).expect("a file is in its repository").display();

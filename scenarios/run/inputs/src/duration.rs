@@ -24,7 +24,7 @@ pub fn parse(text: &str) -> Result<Nanos, String> {
         Err(DurationError::UnknownUnit { unit, .. }) => {
             format!("unknown unit \"{unit}\" (units are ns, us, ms, s, m, h)")
         }
-        Err(DurationError::Invalid(_)) => "it has numbers with units, such as \"1m30s\", and at most 292 years".into(),
+        Err(DurationError::Invalid(_)) => "write numbers with units, such as \"1m30s\", for at most 292 years".into(),
     };
     Err(format!("\"{text}\" is not a duration: {problem}"))
 }

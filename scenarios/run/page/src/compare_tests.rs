@@ -63,14 +63,14 @@ fn an_ellipsis_stands_for_lines() {
 #[test]
 fn older_forms_are_explained() {
     let change = reason("pod \"web\" deleted", "pod \"web\" deleted from default namespace");
-    assert_eq!(change, "the page shows an older Kubernetes: `kubectl delete` names the namespace since 1.34");
+    assert_eq!(change, "the lesson shows an older Kubernetes: `kubectl delete` names the namespace since 1.34");
     assert!(reason("deployment.extensions/web created", "deployment.apps/web created").contains("since 1.16"));
     assert!(reason("deployment \"web\" created", "deployment.apps/web created").contains("since 1.11"));
     let columns = reason(
         "NAME  DESIRED  CURRENT  UP-TO-DATE  AVAILABLE  AGE\nweb   3        2        3           2          1m",
         "NAME   READY   UP-TO-DATE   AVAILABLE   AGE\nweb    2/3     3            2           5s",
     );
-    assert!(columns.contains("the column READY stands for DESIRED and CURRENT since 1.13"), "{columns}");
+    assert!(columns.contains("the column READY replaces DESIRED and CURRENT since 1.13"), "{columns}");
 }
 
 #[test]

@@ -113,7 +113,7 @@ pub(crate) fn of_comment(comment: &Comment<'_>) -> Vec<Result<(usize, Directive)
     if comment.closed {
         return read(text, line);
     }
-    vec![Err(DirectiveError { line, text: "the comment has no end".into(), hint: "write `-->` behind it".into() })]
+    vec![Err(DirectiveError { line, text: "the comment is not closed".into(), hint: "write `-->` behind it".into() })]
 }
 
 /// Reads the text behind `wavetank:`, which begins in `line`. A key's value goes on in further lines until one begins
@@ -186,14 +186,18 @@ impl Entry {
             "capture" => match Regex::new(&value) {
                 Ok(pattern) if pattern.captures_len() == 2 => Directive::Capture { name: name.into(), pattern: value },
                 Ok(_) => {
-                    return refuse(format!("the pattern `{value}` must have one group"), "put the wanted part in ( )");
+                    return refuse(
+                        format!("the pattern `{value}` must have exactly one group"),
+                        "put parentheses around the part to capture",
+                    );
                 }
-                Err(error) => return refuse(format!("`{value}` is no regular expression"), &reason(&error)),
+                Err(error) => return refuse(format!("`{value}` is not a regular expression"), &reason(&error)),
             },
             "vary" => match vary(name, &value) {
                 Some(directive) => directive,
                 None => {
-                    let text = "`vary` needs names, and a value for each of them between any two bars";
+                    let text = "`vary` needs names of variables, and each alternative between the `|` signs needs one \
+                                value for each name";
                     return refuse(text.into(), "write `vary APP: shop | blog`, or `vary APP PORT: shop 80 | blog 81`");
                 }
             },
@@ -202,7 +206,7 @@ impl Entry {
             }
             "seed" => match value.parse() {
                 Ok(seed) => Directive::Seed(seed),
-                Err(_) => return refuse(format!("the seed `{value}` is no whole number"), "write `seed: 7`"),
+                Err(_) => return refuse(format!("the seed `{value}` is not a whole number"), "write `seed: 7`"),
             },
             "chart" => Directive::Script(chart(&value)),
             "cluster" => Directive::Cluster(value),
@@ -210,7 +214,7 @@ impl Entry {
                 let names: Vec<String> = value.replace(',', " ").split_whitespace().map(str::to_owned).collect();
                 if !names.iter().all(|name| name.starts_with(|c: char| c.is_ascii_lowercase())) {
                     return refuse(
-                        format!("`{value}` are no names of nodes"),
+                        format!("`{value}` is not a list of node names"),
                         "write `nodes: controlplane node01`, or `cluster: nodes: 3`",
                     );
                 }

@@ -112,7 +112,11 @@ impl Finding {
             (Directive::Solution, Some((open, _))) => drop(open.solution.get_or_insert(line)),
             (Directive::Vary { names, rows }, Some((open, _))) => open.variables.push((names.clone(), rows.clone())),
             (Directive::SetupBlock(_) | Directive::Setup(_), Some((open, _))) if open.start > 0 => {
-                self.refuse(line, "the set-up comes after the exercise has begun", "move it above its first command");
+                self.refuse(
+                    line,
+                    "the set-up comes after the first command of the exercise",
+                    "move the set-up above that command",
+                );
             }
             (Directive::CheckBlock(_) | Directive::Hint(_) | Directive::Solution | Directive::Vary { .. }, None) => {
                 self.refuse(
@@ -198,7 +202,7 @@ mod tests {
             ["the exercise has no check", "the exercise has no solution"]
         );
         assert_eq!(errors("<!-- wavetank: hint: a -->"), ["this directive is outside of any exercise"]);
-        assert_eq!(errors("<!-- wavetank: setup -->"), ["the directive has no block of its own"]);
+        assert_eq!(errors("<!-- wavetank: setup -->"), ["the directive has no code block of its own"]);
         assert!(errors("<!-- wavetank: vary A B: a b | c -->")[0].starts_with("`vary` needs names"));
     }
 }

@@ -168,7 +168,11 @@ fn hide_blocks(
             }
             None => {
                 let hint = "write a block of commands below it, or name a file: `setup: start.sh`".into();
-                errors.push(DirectiveError { line: *line, text: "the directive has no block of its own".into(), hint });
+                errors.push(DirectiveError {
+                    line: *line,
+                    text: "the directive has no code block of its own".into(),
+                    hint,
+                });
             }
         }
     }

@@ -95,7 +95,7 @@ impl<'a> Call<'a> {
     /// The argument as text; `what` names it in the error.
     pub fn text(&self, index: usize, what: &str) -> Fallible<ImmutableString> {
         let arg = self.arg(index)?;
-        arg.clone().into_immutable_string().map_err(|_| self.wrong(what, "text", arg).into())
+        arg.clone().into_immutable_string().map_err(|_| self.wrong(what, "a string", arg).into())
     }
 
     /// The first argument as a target, whose namespace may also be the argument `namespace`.
@@ -124,10 +124,12 @@ impl<'a> Call<'a> {
         let arg = self.arg(index)?;
         if let Some(number) = arg.as_int().ok().map(|n| n.to_string()).or(arg.as_float().ok().map(|n| n.to_string())) {
             let problem = Problem::new(format!("`{}` needs a duration, not the number {number}", self.function.name));
-            return Err(problem.hint(format!("a duration is text with a unit: \"{number}s\" for seconds")).into());
+            return Err(problem
+                .hint(format!("write a duration as a string with a unit: \"{number}s\" for seconds"))
+                .into());
         }
         let text =
-            arg.clone().into_immutable_string().map_err(|_| self.wrong("duration", "text such as \"15s\"", arg))?;
+            arg.clone().into_immutable_string().map_err(|_| self.wrong("duration", "a string such as \"15s\"", arg))?;
         duration::parse(&text).map_err(|problem| Problem::new(problem).into())
     }
 

@@ -94,13 +94,16 @@ impl Wanted {
             }
         }
         if kinds.is_empty() {
-            return Err("`chaos` has no kind of fault\nfor example: chaos(#{ node_mtbf: \"2h\", node_mttr: \"10m\" })"
-                .to_owned());
+            return Err(
+                "`chaos` needs at least one kind of fault\nfor example: chaos(#{ node_mtbf: \"2h\", node_mttr: \"10m\" \
+                 })"
+                    .to_owned(),
+            );
         }
         let seed = match map.get("seed") {
             None => 0,
             Some(seed) => {
-                seed.as_u64().ok_or_else(|| format!("`seed` must be a whole number from 0 on, not {seed}"))?
+                seed.as_u64().ok_or_else(|| format!("`seed` must be a whole number of at least 0, not {seed}"))?
             }
         };
         let fsync = length(map, "disk_slow_fsync")?.unwrap_or(100_000_000);
@@ -119,7 +122,7 @@ impl Wanted {
         if until <= now {
             let (until, now) = (simulation::duration::text(until), simulation::duration::text(now));
             return Err(format!(
-                "`chaos` ends at {until}, but it is already {now}\n`to` counts from the start of the script"
+                "`chaos` ends at {until}, but it is already {now}\n`to` is measured from the start of the script"
             ));
         }
         let mut faults = Vec::new();
@@ -259,7 +262,7 @@ mod tests {
         assert!(error(json!({"node_mtfb": "2h"})).contains("did you mean `node_mtbf`?"));
         assert!(error(json!({"node_mttr": "2h"})).contains("node_mtbf"));
         assert!(error(json!({"node_mtbf": 2})).contains("must be a duration"));
-        assert!(error(json!({"until": "2h"})).contains("no kind of fault"));
+        assert!(error(json!({"until": "2h"})).contains("at least one kind of fault"));
         let wanted = Wanted::read(&json!({"zone_mtbf": "2h"})).unwrap();
         assert!(wanted.draw(&session(1)).is_err_and(|text| text.contains("topology.kubernetes.io/zone")));
     }

@@ -56,7 +56,7 @@ fn single_equals(report: &Report) -> Option<String> {
     let rest = report.line.as_ref()?.chars().skip(report.place.column.checked_sub(1)?);
     let equals = rest.take(2).collect::<String>();
     let lone = equals.starts_with('=') && equals != "==" && report.message.starts_with("syntax:");
-    lone.then(|| "to compare, write two of them: ==".to_string())
+    lone.then(|| "to compare, write ==".to_string())
 }
 
 /// A long trail without its middle.
@@ -87,8 +87,10 @@ fn problem_of(error: &EvalAltResult, names: &Names) -> Problem {
         E::ErrorMismatchDataType(wanted, found, _) | E::ErrorMismatchOutputType(wanted, found, _) => Problem::new(
             format!("a value of type {} is needed here, not {}", readable_type(wanted), readable_type(found)),
         ),
-        E::ErrorDataRace(..) => Problem::new("a closure uses a variable that the call which runs it is changing")
-            .hint("copy the variable before the call: let copy = …;"),
+        E::ErrorDataRace(..) => {
+            Problem::new("a closure uses a variable that is being changed by the call that runs the closure")
+                .hint("copy the variable before the call: let copy = …;")
+        }
         E::ErrorModuleNotFound(name, _) => Problem::new(format!("there is no module `{name}`")),
         E::ErrorArrayBounds(0, index, _) => Problem::new(format!("there is no element {index}: the array is empty")),
         E::ErrorArrayBounds(length, index, _) => {
@@ -101,8 +103,8 @@ fn problem_of(error: &EvalAltResult, names: &Names) -> Problem {
         }
         E::ErrorIndexingType(types, _) => {
             let owner = readable_type(types.split(" [").next().unwrap_or(types));
-            Problem::new(format!("a value of type {owner} has no such elements"))
-                .hint("an array takes a number in [ ], and a map takes text")
+            Problem::new(format!("a value of type {owner} cannot be indexed in this way"))
+                .hint("index an array with a number, and a map with a string")
         }
         E::ErrorFor(_) => Problem::new("`for` needs an array or a range, and this value is neither")
             .hint("for a map, loop over map.keys(); for a list that may be missing, write list ?? []"),
@@ -144,7 +146,7 @@ fn syntax(kind: &ParseErrorType, names: &Names) -> Problem {
         P::Reserved(sign) => Problem::new(format!("syntax: `{sign}` is not allowed here")),
         P::BadInput(LexError::MalformedChar(text)) => {
             Problem::new(format!("syntax: '{text}' is not a single character"))
-                .hint(format!("text needs double quotes: \"{text}\""))
+                .hint(format!("a string needs double quotes: \"{text}\""))
         }
         P::BadInput(LexError::ImproperSymbol(sign, advice)) if advice.contains("'=='") => {
             Problem::new(format!("syntax: `{sign}` assigns a value, it does not compare"))

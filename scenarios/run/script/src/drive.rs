@@ -177,7 +177,7 @@ pub(super) fn begin_for(call: &Call<'_>, closure: &FnPtr, until: Nanos, handle: 
     let faults = scoped(call, closure, true)?;
     if faults.is_empty() {
         return Err(Problem::new("the closure given to `during` starts no fault")
-            .hint("start one in it: during(\"30s\", \"2m\", || crash(\"etcd-0\")); for other actions use at(…)")
+            .hint("start a fault in it: during(\"30s\", \"2m\", || crash(\"etcd-0\")); for other actions use at(…)")
             .into());
     }
     borrow(call.host).plan_end(until, faults, handle);

@@ -214,7 +214,7 @@ pub(super) fn readable_type(name: &str) -> String {
         "f64" => "float",
         "()" => "nothing",
         "Fn" | "FnPtr" => "closure",
-        name if name.contains("String") || name.contains("string") => "text",
+        name if name.contains("String") || name.contains("string") => "string",
         name if name.contains("Array") => "array",
         name if name.contains("Map") => "map",
         name => name.rsplit("::").next().unwrap_or(name),

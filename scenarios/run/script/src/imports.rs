@@ -68,8 +68,10 @@ pub(super) fn file_name(path: &str) -> String {
 }
 
 fn outside(path: &str) -> Problem {
-    Problem::new(format!("the import \"{path}\" leaves the script's folder"))
-        .hint("a script imports only from its own folder and below, from the folder of a wavetank.toml above it, and from those of --allow-read")
+    Problem::new(format!("the import \"{path}\" leaves the script's folder")).hint(
+        "a script can import only from its own folder and subfolders, from a parent folder that has a wavetank.toml, \
+         and from folders that you allow with --allow-read",
+    )
 }
 
 impl ModuleResolver for Imports {
@@ -91,7 +93,7 @@ impl ModuleResolver for Imports {
         };
         if lock(&self.open).contains(&name) {
             return Err(raise(Problem::new(format!(
-                "the module `{path}` imports itself, directly or through another"
+                "the module `{path}` imports itself, directly or through another module"
             ))));
         }
         let text = self.read(path).map_err(raise)?;

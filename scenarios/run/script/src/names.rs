@@ -249,7 +249,7 @@ impl Names {
 pub(super) fn unknown_function(name: &str, names: &Names) -> Problem {
     let problem = Problem::new(format!("unknown function `{name}`"));
     if KUBECTL_VERBS.contains(&name) {
-        return problem.hint(format!("`{name}` is a verb of kubectl: kubectl(\"{name} …\")"));
+        return problem.hint(format!("`{name}` is a kubectl command: kubectl(\"{name} …\")"));
     }
     if name == "sleep" {
         return problem.hint("`run_for` lets virtual time pass: run_for(\"5s\")");

@@ -53,7 +53,7 @@ impl Script {
             None => text,
             Some(form) => form
                 .markdown(files, folder, &name, text)
-                .map_err(|why| format!("cannot read the page {}: {why}", path.display()))?,
+                .map_err(|why| format!("cannot read the lesson {}: {why}", path.display()))?,
         };
         Ok(Script { name, folder: folder.to_path_buf(), text })
     }

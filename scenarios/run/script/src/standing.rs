@@ -111,7 +111,7 @@ fn test(call: &Call<'_>, standing: &mut Standing) -> Fallible<bool> {
         let cause =
             host.session.as_ref().zip(standing.watch.as_ref()).and_then(|(session, watch)| cause(session, watch));
         let remark = match (cause, now == standing.since) {
-            (_, true) => " (not from the beginning)".to_owned(),
+            (_, true) => " (broken from the beginning)".to_owned(),
             (Some(cause), _) => format!(" (broken when {cause})"),
             (None, _) => " (broken)".to_owned(),
         };
@@ -213,7 +213,7 @@ impl Standing {
             Sort::Eventually => (false, format!(" (not in the {time} until the script ended{})", self.reason())),
             Sort::Within(length) => {
                 let rest = duration::text(length.saturating_sub(passed));
-                let hint = format!("to wait for the rest, end it with run_for(\"{rest}\")");
+                let hint = format!("to wait for the remaining time, end the script with run_for(\"{rest}\")");
                 (false, format!(" (not in the {time} until the script ended; {hint})"))
             }
         }

@@ -113,8 +113,8 @@ impl Decisions {
         match self.attempts.get_key_value(&full) {
             Some((pod, _)) => Ok(pod),
             None if self.pods.contains(&full) => Err(format!(
-                "no scheduler has decided about the pod {full}: it was bound by hand, waits behind a scheduling gate, or asks \
-                 for a scheduler that is not running"
+                "no scheduler has decided about the pod {full}: it was bound to a node directly, waits behind a \
+                 scheduling gate, or asks for a scheduler that is not running"
             )),
             None => Err(self.unknown(&full, name)),
         }
@@ -235,7 +235,7 @@ pub fn pod_name(text: &str) -> Result<&str, String> {
     match text.split_once('/') {
         None if !text.is_empty() => Ok(text),
         Some(("pod" | "pods" | "po", name)) if !name.is_empty() && !name.contains('/') => Ok(name),
-        _ => Err(format!("the scheduler decides about pods only: write pod/NAME, not {text}")),
+        _ => Err(format!("the scheduler places only pods: write pod/NAME, not {text}")),
     }
 }
 

@@ -16,15 +16,17 @@ pub fn from_script(key: &str, value: &Value, folder: &Folder) -> Result<Schedule
         Value::String(path) => {
             let text = folder.read(path).map_err(|problem| {
                 format!(
-                    "`{key}`: cannot read the file \"{path}\": {problem}\n\
-                     a text of one line is a file in the script's folder, one of several lines is the document itself"
+                    "`{key}`: cannot read the file \"{path}\": {problem}\na string of one line is read as a path in \
+                     the script's folder, and a string of several lines as the YAML itself"
                 )
             })?;
             SchedulerConfiguration::from_yaml(&text).map_err(|error| format!("`{key}`: {path}: {error}"))
         }
         Value::Object(map) => SchedulerConfiguration::from_value(&Value::Object(complete(map)))
             .map_err(|error| format!("`{key}`: {error}")),
-        other => Err(format!("`{key}` is a file, a text or a map of a KubeSchedulerConfiguration, not {other}")),
+        other => Err(format!(
+            "`{key}` must be a KubeSchedulerConfiguration, given as a file, as YAML text or as a map, not {other}"
+        )),
     }
 }
 
@@ -78,7 +80,7 @@ mod tests {
                 .starts_with("`scheduler`: profiles[0].plugins.score.enabled[0].name: ")
         );
         assert!(wrong(json!("kind: KubeSchedulerConfiguration\n")).contains("apiVersion"));
-        assert!(wrong(json!(7)).contains("a file, a text or a map"));
+        assert!(wrong(json!(7)).contains("as a file, as YAML text or as a map"));
         assert!(
             from_file(&UserFiles::real(), Path::new("/none/x.yaml"))
                 .unwrap_err()

@@ -120,7 +120,11 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
             (None, manifests)
         }
         Some((saved, _)) if saved.objects.is_empty() && saved.manifests.is_empty() && !saved.undefined.is_empty() => {
-            return Err("`from` has only custom resources without a definition; add it, or `derive: true`".to_owned());
+            return Err(
+                "the files in `from` have only custom resources, without their CustomResourceDefinition; add the \
+                 definition, or set `derive: true`"
+                    .to_owned(),
+            );
         }
         Some((saved, _)) if saved.objects.is_empty() => (None, saved.manifests.clone()),
         from => (from, Vec::new()),
@@ -136,17 +140,19 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     setup.shuffle_ties = context.shuffle_ties.or(number(map, "shuffle_ties")?);
     setup.supervised = match map.get("supervised") {
         None => true,
-        Some(flag) => flag.as_bool().ok_or_else(|| format!("`supervised` is true or false, not {flag}"))?,
+        Some(flag) => flag.as_bool().ok_or_else(|| format!("`supervised` must be true or false, not {flag}"))?,
     };
     (setup.only_etcd, setup.bare) = match text(map, "only")? {
         None => (false, false),
         Some("etcd") if map.contains_key("nodes") => {
             return Err(
-                "`only: \"etcd\"` and `nodes` exclude each other: without an API server there are no nodes".into()
+                "`only: \"etcd\"` and `nodes` cannot be used together: without an API server there are no nodes".into(),
             );
         }
         Some("api-server") if map.contains_key("nodes") => {
-            return Err("`only: \"api-server\"` and `nodes` exclude each other: create Node objects instead".into());
+            return Err(
+                "`only: \"api-server\"` and `nodes` cannot be used together: create Node objects instead".into()
+            );
         }
         Some("etcd") => (true, false),
         Some("api-server") => (false, true),
@@ -193,7 +199,7 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     setup.outcomes_only = flag(map, "outcomes_only")?;
     if let Some(date) = text(map, "date")?.or(context.date) {
         let unix = calendar::parse_rfc3339_nanos(date)
-            .map_err(|_| format!("`date` is a time such as \"2026-12-24T09:00:00Z\", not \"{date}\""))?;
+            .map_err(|_| format!("`date` must be a time such as \"2026-12-24T09:00:00Z\", not \"{date}\""))?;
         setup.calendar = json::instant(unix).whole_second().signed_nanos();
     }
     if let Some((saved, placement)) = from {
@@ -221,7 +227,7 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     setup.trace = match text(map, "trace")? {
         None | Some("full") => TraceLevel::Full,
         Some("fingerprint") => TraceLevel::FingerprintOnly,
-        Some(other) => return Err(format!("`trace` is \"full\" or \"fingerprint\", not \"{other}\"")),
+        Some(other) => return Err(format!("`trace` must be \"full\" or \"fingerprint\", not \"{other}\"")),
     };
     Ok((setup, manifests))
 }
@@ -231,7 +237,7 @@ fn saved(map: &Map<String, Value>, context: &Context<'_>) -> Result<Option<(Arc<
     let placement = match text(map, "placement")? {
         None | Some("keep") => Placement::Keep,
         Some("new") => Placement::New,
-        Some(other) => return Err(format!("`placement` is \"keep\" or \"new\", not \"{other}\"")),
+        Some(other) => return Err(format!("`placement` must be \"keep\" or \"new\", not \"{other}\"")),
     };
     let Some(from) = map.get("from") else {
         return match map.contains_key("placement") {
@@ -240,10 +246,13 @@ fn saved(map: &Map<String, Value>, context: &Context<'_>) -> Result<Option<(Arc<
         };
     };
     if map.contains_key("only") {
-        return Err("`from` and `only` exclude each other".to_owned());
+        return Err("`from` and `only` cannot be used together".to_owned());
     }
-    let wrong =
-        || format!("`from` is a file or folder with a saved cluster, such as \"dump.json\", or a list; not {from}");
+    let wrong = || {
+        format!(
+            "`from` must be a file or folder with a saved cluster, such as \"dump.json\", or a list of them, not {from}"
+        )
+    };
     let names: Vec<&str> = match from {
         Value::String(name) => vec![name],
         Value::Array(names) => names.iter().map(|name| name.as_str().ok_or_else(wrong)).collect::<Result<_, _>>()?,
@@ -256,7 +265,7 @@ fn saved(map: &Map<String, Value>, context: &Context<'_>) -> Result<Option<(Arc<
     if let Some(other) =
         ["nodes", "pools", "like"].into_iter().find(|key| map.contains_key(*key) && !saved.objects.is_empty())
     {
-        return Err(format!("`from` and `{other}` exclude each other: the nodes are those of the saved cluster"));
+        return Err(format!("`from` and `{other}` cannot be used together: the nodes come from the saved cluster"));
     }
     Ok(Some((saved, placement)))
 }
@@ -278,7 +287,7 @@ fn known(place: &str, map: &Map<String, Value>, keys: &[Key]) -> Result<(), Stri
 fn flag(map: &Map<String, Value>, key: &str) -> Result<bool, String> {
     match map.get(key) {
         None => Ok(false),
-        Some(value) => value.as_bool().ok_or_else(|| format!("`{key}` is true or false, not {value}")),
+        Some(value) => value.as_bool().ok_or_else(|| format!("`{key}` must be true or false, not {value}")),
     }
 }
 
@@ -286,7 +295,7 @@ fn text<'a>(map: &'a Map<String, Value>, key: &str) -> Result<Option<&'a str>, S
     match map.get(key) {
         None => Ok(None),
         Some(Value::String(text)) => Ok(Some(text)),
-        Some(other) => Err(format!("`{key}` is a text, not {other}")),
+        Some(other) => Err(format!("`{key}` must be a string, not {other}")),
     }
 }
 
@@ -294,7 +303,7 @@ fn number(map: &Map<String, Value>, key: &str) -> Result<Option<u64>, String> {
     match map.get(key) {
         None => Ok(None),
         Some(value) => {
-            value.as_u64().map(Some).ok_or_else(|| format!("`{key}` is a whole number of at least 0, not {value}"))
+            value.as_u64().map(Some).ok_or_else(|| format!("`{key}` must be a whole number of at least 0, not {value}"))
         }
     }
 }
@@ -304,18 +313,18 @@ fn like(map: &Map<String, Value>) -> Result<Option<Distribution>, String> {
     let Some(name) = text(map, "like")? else { return Ok(None) };
     let like = Distribution::by_name(name).ok_or_else(|| {
         let hint = hints::did_you_mean(name, distribution::NAMES).unwrap_or_default();
-        format!("`like` is one of {}, not \"{name}\"\n{hint}", distribution::NAMES.join(", "))
+        format!("`like` must be one of {}, not \"{name}\"\n{hint}", distribution::NAMES.join(", "))
     })?;
     let no = Value::Bool(false);
     for (key, why) in
         [("supervised", "kubelets restart the control plane's pods"), ("kube_proxy", "a DaemonSet runs it")]
     {
         if map.get(key) == Some(&no) {
-            return Err(format!("`like` and `{key}: false` exclude each other: {why}"));
+            return Err(format!("`like` and `{key}: false` cannot be used together: {why}"));
         }
     }
     match map.contains_key("only") {
-        true => Err("`like` and `only` exclude each other".to_owned()),
+        true => Err("`like` and `only` cannot be used together".to_owned()),
         false => Ok(Some(like)),
     }
 }
@@ -342,10 +351,10 @@ fn nodes(
         Some(Value::Array(list)) => list.iter().enumerate().map(|(n, value)| node(plain(n), value)).collect(),
         Some(value) => match value.as_u64() {
             Some(count) if count <= MAX_NODES => Ok((0..count as usize).map(plain).collect()),
-            Some(count) => Err(format!("`nodes` is at most {MAX_NODES}, not {count}")),
-            None => {
-                Err(format!("`nodes` is a number, or a list of maps like #{{ name: \"a\", cpu: \"4\" }}; not {value}"))
-            }
+            Some(count) => Err(format!("`nodes` must be at most {MAX_NODES}, not {count}")),
+            None => Err(format!(
+                "`nodes` must be a number, or a list of maps like #{{ name: \"a\", cpu: \"4\" }}, not {value}"
+            )),
         },
     }
 }
@@ -353,13 +362,15 @@ fn nodes(
 /// A node as a script describes it; `node` has the defaults.
 pub fn node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
     let Value::Object(map) = value else {
-        return Err(format!("a node is a map like #{{ name: \"a\", cpu: \"4\" }}, not {value}"));
+        return Err(format!("a node must be a map like #{{ name: \"a\", cpu: \"4\" }}, not {value}"));
     };
     known("a node in `nodes`", map, keys::NODE)?;
     let before = node.clone();
     if let Some(name) = text(map, "name")? {
         if !names::dns_subdomain(name).is_empty() {
-            return Err(format!("`name` of a node is of lower-case letters, digits, `-` and `.`, not \"{name}\""));
+            return Err(format!(
+                "`name` of a node must consist of lower-case letters, digits, `-` and `.`, not \"{name}\""
+            ));
         }
         node.name = name.into();
     }
@@ -373,7 +384,7 @@ pub fn node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
     if let Some(pods) = map.get("pods") {
         let number = pods.as_u64().or_else(|| pods.as_str()?.parse().ok());
         let number = number.and_then(|number| u32::try_from(number).ok());
-        node.pods = number.ok_or_else(|| format!("`pods` is a whole number, not {pods}"))?;
+        node.pods = number.ok_or_else(|| format!("`pods` must be a whole number, not {pods}"))?;
     }
     for (name, value) in fields(map, "labels", "#{ disk: \"ssd\" }")? {
         node.labels.retain(|(key, _)| &**key != name);
@@ -381,7 +392,7 @@ pub fn node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
     }
     for (name, value) in fields(map, "resources", "#{ \"nvidia.com/gpu\": 2 }")? {
         if !name.contains('/') || !names::qualified_name(name).is_empty() {
-            return Err(format!("a resource in `resources` is named like \"nvidia.com/gpu\", not \"{name}\""));
+            return Err(format!("a resource in `resources` must be named like \"nvidia.com/gpu\", not \"{name}\""));
         }
         node.extended.push((name.into(), quantity(name, value)?.into()));
     }
@@ -407,7 +418,7 @@ fn fields<'a>(map: &'a Map<String, Value>, key: &str, example: &str) -> Result<V
     match map.get(key) {
         None => Ok(Vec::new()),
         Some(Value::Object(map)) => Ok(map.iter().map(|(name, value)| (name.as_str(), value)).collect()),
-        Some(other) => Err(format!("`{key}` is a map like {example}, not {other}")),
+        Some(other) => Err(format!("`{key}` must be a map like {example}, not {other}")),
     }
 }
 
@@ -416,12 +427,12 @@ fn items<'a>(map: &'a Map<String, Value>, key: &str, example: &str) -> Result<&'
     match map.get(key) {
         None => Ok(&[]),
         Some(Value::Array(list)) => Ok(list),
-        Some(other) => Err(format!("`{key}` is a list like {example}, not {other}")),
+        Some(other) => Err(format!("`{key}` must be a list like {example}, not {other}")),
     }
 }
 
 fn quantity(key: &str, value: &Value) -> Result<String, String> {
-    let wrong = |found: &str| format!("`{key}` is a quantity like \"4\", \"500m\" or \"8Gi\", not {found}");
+    let wrong = |found: &str| format!("`{key}` must be a quantity like \"4\", \"500m\" or \"8Gi\", not {found}");
     let text = match value {
         Value::String(text) => text.clone(),
         Value::Number(number) => number.to_string(),
@@ -434,14 +445,17 @@ fn quantity(key: &str, value: &Value) -> Result<String, String> {
 }
 
 fn label(name: &str, value: &Value) -> Result<(Name, Name), String> {
-    let value = value.as_str().ok_or_else(|| format!("the value of label `{name}` is a text, not {value}"))?;
+    let value = value.as_str().ok_or_else(|| format!("the value of label `{name}` must be a string, not {value}"))?;
     if !names::qualified_name(name).is_empty() {
         return Err(format!(
-            "`{name}` is no name for a label: letters, digits, `-`, `_` and `.`, perhaps after \"example.com/\""
+            "`{name}` is not a valid label name: use letters, digits, `-`, `_` and `.`, with an optional prefix such \
+             as \"example.com/\""
         ));
     }
     if !names::label_value(value).is_empty() {
-        return Err(format!("the value of label `{name}` is of letters, digits, `-`, `_` and `.`, not \"{value}\""));
+        return Err(format!(
+            "the value of label `{name}` must consist of letters, digits, `-`, `_` and `.`, not \"{value}\""
+        ));
     }
     Ok((name.into(), value.into()))
 }
@@ -449,19 +463,20 @@ fn label(name: &str, value: &Value) -> Result<(Name, Name), String> {
 fn volume_limit(driver: &str, count: &Value) -> Result<(Name, u32), String> {
     // The API server's rule: a domain that is as short as the value of a label.
     if !names::dns_subdomain(driver).is_empty() || !names::label_value(driver).is_empty() {
-        return Err(format!("a driver in `volume_limits` is named like \"ebs.csi.aws.com\", not \"{driver}\""));
+        return Err(format!("a driver in `volume_limits` must be named like \"ebs.csi.aws.com\", not \"{driver}\""));
     }
     let limit = count.as_u64().and_then(|count| i32::try_from(count).ok());
-    let limit = limit.ok_or_else(|| format!("the limit of `{driver}` is a number of volumes like 25, not {count}"))?;
+    let limit =
+        limit.ok_or_else(|| format!("the limit of `{driver}` must be a number of volumes like 25, not {count}"))?;
     Ok((driver.into(), limit.unsigned_abs()))
 }
 
 fn taint(value: &Value) -> Result<(Name, Name, Name), String> {
-    let wrong = || format!("a taint is a text like \"dedicated=gpu:NoSchedule\", not {value}");
+    let wrong = || format!("a taint must be a string like \"dedicated=gpu:NoSchedule\", not {value}");
     let text = value.as_str().ok_or_else(wrong)?;
     let (key, effect) = text.rsplit_once(':').ok_or_else(wrong)?;
     if !["NoSchedule", "PreferNoSchedule", "NoExecute"].contains(&effect) {
-        return Err(format!("a taint's effect is NoSchedule, PreferNoSchedule or NoExecute, not `{effect}`"));
+        return Err(format!("a taint's effect must be NoSchedule, PreferNoSchedule or NoExecute, not `{effect}`"));
     }
     let (key, value) = key.split_once('=').unwrap_or((key, ""));
     if !names::qualified_name(key).is_empty() || !names::label_value(value).is_empty() {
@@ -485,7 +500,7 @@ fn image(value: &Value) -> Result<(Name, u64), String> {
             };
             Ok((tagged(name), size))
         }
-        other => Err(format!("an image is a text like \"nginx:1.25\" or a map with name and size, not {other}")),
+        other => Err(format!("an image must be a string like \"nginx:1.25\" or a map with name and size, not {other}")),
     }
 }
 
@@ -495,7 +510,7 @@ fn tagged(image: &str) -> Name {
 
 fn storage(value: &Value, setup: &mut Setup) -> Result<(), String> {
     let Value::Object(map) = value else {
-        return Err(format!("`storage` is a map like #{{ provisioning: \"10s\" }}, not {value}"));
+        return Err(format!("`storage` must be a map like #{{ provisioning: \"10s\" }}, not {value}"));
     };
     known("`storage`", map, keys::STORAGE)?;
     if let Some(provisioning) = map.get("provisioning") {
@@ -506,14 +521,17 @@ fn storage(value: &Value, setup: &mut Setup) -> Result<(), String> {
 
 fn kubelet(value: &Value, setup: &mut Setup) -> Result<(), String> {
     let Value::Object(map) = value else {
-        return Err(format!("`kubelet` is a map like #{{ sandbox: \"500ms\" }}, not {value}"));
+        return Err(format!("`kubelet` must be a map like #{{ sandbox: \"500ms\" }}, not {value}"));
     };
     known("`kubelet`", map, &[keys::KUBELET, keys::KUBELET_CONFIGURATION].concat())?;
     let timing: &mut KubeletTiming = &mut setup.profile.kubelet;
     kubelet::configure(map, &mut setup.kubelet, timing)?;
     if map.contains_key("pull") && map.contains_key("bandwidth") {
-        return Err("`pull` and `bandwidth` exclude each other: a pull takes a fixed time, or one by the image's size"
-            .to_owned());
+        return Err(
+            "`pull` and `bandwidth` cannot be used together: `pull` sets a fixed time, and `bandwidth` a time that \
+             depends on the image's size"
+                .to_owned(),
+        );
     }
     for (key, value) in map {
         match timing_fields::field(timing, key) {
@@ -524,7 +542,7 @@ fn kubelet(value: &Value, setup: &mut Setup) -> Result<(), String> {
             Some(Field::Interval(interval)) => *interval = period(key, value, periods::KUBELET)?,
             Some(Field::IntervalOrZero(interval)) => *interval = Duration::from_nanos(time(key, value)?),
             Some(Field::Flag(flag)) => {
-                *flag = value.as_bool().ok_or_else(|| format!("`{key}` is true or false, not {value}"))?;
+                *flag = value.as_bool().ok_or_else(|| format!("`{key}` must be true or false, not {value}"))?;
             }
             Some(Field::Bandwidth(pull)) => *pull = by_size(pull, bandwidth(key, value)?),
         }
@@ -544,7 +562,7 @@ fn by_size(pull: &Pull, bytes_per_second: u64) -> Pull {
 /// A size in bytes, above zero.
 fn quantity_bytes(key: &str, value: &Value) -> Result<u64, String> {
     let bytes = Quantity::parse(&quantity(key, value)?).ok().and_then(|size| u64::try_from(size.value()).ok());
-    bytes.filter(|bytes| *bytes > 0).ok_or_else(|| format!("`{key}` is a size like \"8Gi\", not {value}"))
+    bytes.filter(|bytes| *bytes > 0).ok_or_else(|| format!("`{key}` must be a size like \"8Gi\", not {value}"))
 }
 
 fn bandwidth(key: &str, value: &Value) -> Result<u64, String> {
@@ -553,7 +571,7 @@ fn bandwidth(key: &str, value: &Value) -> Result<u64, String> {
         text.and_then(|text| Quantity::parse(&text).ok()).and_then(|quantity| u64::try_from(quantity.value()).ok());
     bytes
         .filter(|bytes| *bytes > 0)
-        .ok_or_else(|| format!("`{key}` is bytes per second as a quantity like \"50M\", not {value}"))
+        .ok_or_else(|| format!("`{key}` must be a quantity of bytes per second like \"50M\", not {value}"))
 }
 
 fn constant(ns: u64) -> Latency {
@@ -562,7 +580,7 @@ fn constant(ns: u64) -> Latency {
 
 fn time(key: &str, value: &Value) -> Result<u64, String> {
     let text =
-        value.as_str().ok_or_else(|| format!("`{key}` is a duration like \"500ms\" or \"1m30s\", not {value}"))?;
+        value.as_str().ok_or_else(|| format!("`{key}` must be a duration like \"500ms\" or \"1m30s\", not {value}"))?;
     duration::parse(text).map_err(|error| format!("`{key}`: {error}"))
 }
 
@@ -619,10 +637,10 @@ mod tests {
             (json!({"name": "A_b"}), "lower-case"),
             (json!({"name": ""}), "lower-case"),
             (json!({"cpu": "-1"}), "\"-1\""),
-            (json!({"labels": {"a b": "c"}}), "`a b` is no name for a label"),
-            (json!({"labels": "ssd"}), "`labels` is a map"),
-            (json!({"taints": "gpu=yes:NoSchedule"}), "`taints` is a list"),
-            (json!({"images": "nginx"}), "`images` is a list"),
+            (json!({"labels": {"a b": "c"}}), "`a b` is not a valid label name"),
+            (json!({"labels": "ssd"}), "`labels` must be a map"),
+            (json!({"taints": "gpu=yes:NoSchedule"}), "`taints` must be a list"),
+            (json!({"images": "nginx"}), "`images` must be a list"),
             (json!({"resources": {"gpu": 1}}), "nvidia.com/gpu"),
         ] {
             let text = wrong(json!({"nodes": [node.clone()]}));
@@ -630,11 +648,11 @@ mod tests {
         }
         assert!(wrong(json!({"kubelet": {"sandbox": 500}})).contains("not 500"));
         assert!(wrong(json!({"kubelet": {"lease_renew": "0s"}})).contains("longer than 0s"));
-        assert!(wrong(json!({"kubelet": {"pull": "2s", "bandwidth": "1M"}})).contains("exclude"));
+        assert!(wrong(json!({"kubelet": {"pull": "2s", "bandwidth": "1M"}})).contains("cannot be used together"));
         assert!(wrong(json!({"kubelet": {"bandwidth": 0}})).contains("50M"));
-        assert!(wrong(json!({"storage": {"provisioning": 2}})).contains("`provisioning` is a duration"));
+        assert!(wrong(json!({"storage": {"provisioning": 2}})).contains("`provisioning` must be a duration"));
         assert!(wrong(json!({"storage": {"provisionin": "2s"}})).contains("`provisioning`"));
-        assert!(wrong(json!({"storage": "2s"})).contains("`storage` is a map"));
+        assert!(wrong(json!({"storage": "2s"})).contains("`storage` must be a map"));
     }
 
     #[test]

@@ -122,7 +122,7 @@ impl TargetError {
             TargetError::Empty => error("the target names no object", FORM),
             TargetError::EmptyNamespace => error("the namespace before the colon is missing", FORM),
             TargetError::UnknownFlag(flag) => {
-                error(&format!("a target has no flag {flag}"), "its flags are -n, -A and -l")
+                error(&format!("a target has no flag {flag}"), "a target accepts the flags -n, -A and -l")
             }
             TargetError::NoValue(flag) => error(&format!("the flag {flag} needs a value"), FORM),
             TargetError::TwoNamespaces(one, other) => error(

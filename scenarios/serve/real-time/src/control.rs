@@ -36,7 +36,7 @@ impl Live {
             "hang" => Session::hang,
             "resume" if !rest.is_empty() => Session::resume,
             "heal" => |session, _| Ok(session.heal()),
-            "mark" if rest.is_empty() => return Err("`mark` needs a text, such as `mark new version`".to_owned()),
+            "mark" if rest.is_empty() => return Err("`mark` needs a label, such as `mark new version`".to_owned()),
             "mark" => |session, text| {
                 session.mark(text);
                 Ok(format!("marked: {text}"))
@@ -72,7 +72,7 @@ impl Live {
                 self.note_time();
                 return Ok(format!("it is {}", duration::text(self.session.now())));
             }
-            _ => return Err(format!("`{command}` is no command; these are:\n{ORDERS}")),
+            _ => return Err(format!("`{command}` is not a command; the commands are:\n{ORDERS}")),
         };
         if rest.is_empty() && verb != "heal" {
             return Err(format!("`{verb}` needs a name, such as `{verb} node/worker-1`"));

@@ -29,7 +29,7 @@ impl FromStr for Speed {
         }
         let factor =
             text.trim_end_matches('x').parse::<f64>().ok().filter(|factor| *factor > 0.0 && *factor <= FASTEST);
-        factor.map(Speed::Times).ok_or_else(|| format!("{text:?} is no speed; write it like 1x, 10x, 0.5x or max"))
+        factor.map(Speed::Times).ok_or_else(|| format!("{text:?} is not a speed; write it like 1x, 10x, 0.5x or max"))
     }
 }
 

@@ -173,7 +173,7 @@ fn with_real_helm_a_chart_that_looks_for_its_passwords_is_still_rendered() {
     );
     commit_all(&folder);
     folder.write("chart/values.yaml", "tag: \"1.37\"\n");
-    gate(&folder, "chart --details").ends(0).says("is rendered with .Release.IsInstall");
+    gate(&folder, "chart --details").ends(0).says("is rendered as a first installation (.Release.IsInstall)");
 }
 
 #[test]

@@ -94,7 +94,7 @@ fn the_team_can_make_not_judged_a_warning() {
     folder.write("envs/prod.yaml", "replicas: 1");
     gate(&folder, "--base main deploy")
         .ends(0)
-        .says("outside of the checked paths, which nothing in them reads: envs/prod.yaml");
+        .says("outside of the checked paths, and that nothing in those paths reads: envs/prod.yaml");
     gate(&folder, "--base main --not-judged warn --markdown")
         .ends(0)
         .says("does not fail this check")
@@ -173,7 +173,7 @@ fn a_partial_clone_needs_only_the_changed_files() {
 
     let clone = with_files(&[]);
     git(&clone, &format!("clone --filter=blob:none file://{} .", origin.0.display()));
-    gate(&clone, "--base HEAD~2").ends(1).says("for the base").says("the partial clone lacks it");
+    gate(&clone, "--base HEAD~2").ends(1).says("for the base").says("it is missing from this partial clone");
     git(&clone, "diff HEAD^");
     gate(&clone, "--base HEAD~2").ends(1).says("Worse");
 }
@@ -204,7 +204,7 @@ fn a_field_that_is_not_interpreted_is_not_judged() {
         (FLUX, format!("{FLUX}  suspend: true"), "alters spec.suspend"),
         (FLUX, format!("{FLUX}  prnue: true"), "has no field spec.prnue"),
         (FLUX, format!("{FLUX}  dependsOn: [{{name: infro}}]"), "waits for the Kustomization infro"),
-        (FLUX, FLUX.replace("name: flux-system}", "name: fleet}"), "the GitRepository fleet, which no file has"),
+        (FLUX, FLUX.replace("name: flux-system}", "name: fleet}"), "the GitRepository fleet, which is not in any file"),
         (&argo, argo.replace("shop}}}", "shop, name: staging}}}"), "alters spec.destination.name"),
         (FLUX, format!("{FLUX}  interval: 1h"), ""),
     ] {
@@ -222,7 +222,7 @@ fn with_real_helm_a_template_that_prints_nothing_is_not_judged() {
     folder.write("web/templates/testimonials.yaml", &optional("3"));
     commit(&folder);
     folder.write("web/templates/testimonials.yaml", &optional("1"));
-    gate(&folder, "--base main --allow-run helm").ends(1).says("the template prints nothing");
+    gate(&folder, "--base main --allow-run helm").ends(1).says("the template renders nothing");
 
     folder.write("web/values-prod.yaml", "cart: true");
     git(&folder, "add web/values-prod.yaml");

@@ -39,7 +39,10 @@ fn a_variable_spoils_only_its_own_object() {
         ("apps/web.yaml", &deployment("web", "${COUNT}")),
         ("apps/cart.yaml", &deployment("cart", "${COUNT:0:1}")),
     ]);
-    gate(&folder, "cluster").ends(0).says("Judged 1 of 2").says("deployment/cart (shop): wavetank knows only defaults");
+    gate(&folder, "cluster")
+        .ends(0)
+        .says("Judged 1 of 2")
+        .says("deployment/cart (shop): wavetank supports only plain variables");
     folder.write("apps/web.yaml", &deployment("web", "${CUONT}3"));
     gate(&folder, "--base main").ends(1).says("the variable CUONT, which is not set");
 }

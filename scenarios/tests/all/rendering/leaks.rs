@@ -85,7 +85,7 @@ fn input_beyond_a_limit_is_refused_by_its_cause() {
     let folder = with_commit(&[("web.yaml", &deployment("web", "3"))]);
     folder.write("web.yaml", &deployment("web", "300000"));
     for line in ["check web.yaml", "check --base main", "what-if web.yaml drain worker-1"] {
-        folder.run(line).ends(2).prints_error("has replicas: 300000, and the limit is 20000");
+        folder.run(line).ends(2).prints_error("has replicas: 300000, but the limit is 20000");
     }
     folder
         .write("deep.yaml", &format!("apiVersion: v1\nkind: ConfigMap\ndata: {}{}", "[".repeat(900), "]".repeat(900)));

@@ -43,7 +43,8 @@ struct File {
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BundleError {
-    #[error("the files that {0} reads have more than {limit} MiB, which is the maximum for a live site", limit = MAX_BYTES >> 20)]
+    #[error("the files that {0} reads are larger than {limit} MiB, which is the maximum for a live \
+             site", limit = MAX_BYTES >> 20)]
     TooLarge(String),
     #[error("cannot publish {0}: {1}")]
     Unreadable(String, Refusal),

@@ -32,7 +32,7 @@ enum Request {
 
 #[derive(Debug, thiserror::Error)]
 enum Error {
-    #[error("the site and the simulator are of different versions of wavetank: {0}")]
+    #[error("the site and the simulator come from different versions of wavetank: {0}")]
     Request(#[from] serde_json::Error),
     #[error("no cluster has been started")]
     NotOpen,

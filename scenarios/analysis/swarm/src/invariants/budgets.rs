@@ -54,7 +54,8 @@ impl Budgets {
         let (disrupted, known) = (names(new), names(old));
         let Some(evicted) = disrupted.keys().find(|name| !known.contains_key(*name)) else { return Ok(()) };
         if allows != allowed - 1 {
-            let text = format!("{evicted} is evicted, and what is allowed goes from {allowed} to {allows}");
+            let text =
+                format!("{evicted} is evicted, and the number of allowed disruptions goes from {allowed} to {allows}");
             return broken(text);
         }
         let covered =
@@ -72,7 +73,9 @@ impl Budgets {
         let left = left.count() as i32;
         self.checked += 1;
         if left < wanted {
-            return broken(format!("{evicted} is evicted, {left} healthy pods are left, {wanted} are wanted"));
+            return broken(format!(
+                "{evicted} is evicted, which leaves {left} healthy pods where the budget requires {wanted}"
+            ));
         }
         Ok(())
     }

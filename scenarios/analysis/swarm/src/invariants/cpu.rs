@@ -23,7 +23,7 @@ impl Cpu {
             let cores = ctx.world.cores(node);
             if used > cores {
                 let name = ctx.world.setup().nodes.get(node as usize).map_or("", |spec| &spec.name);
-                let text = format!("its pods use {}m, it has {}m", used / 1_000_000, cores / 1_000_000);
+                let text = format!("its pods use {}m CPU, but it has only {}m", used / 1_000_000, cores / 1_000_000);
                 return Err(Broken::new("no node gives more CPU than it has", name, text));
             }
             if used > cores / 10 * 9 {

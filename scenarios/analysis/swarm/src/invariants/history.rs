@@ -87,7 +87,8 @@ impl History {
                 }
                 let known = *self.chain.entry(first).or_insert(hash);
                 if known != hash {
-                    let text = format!("etcd-{number} applied something else at revision {first} than others");
+                    let text =
+                        format!("etcd-{number} applied a different change at revision {first} than the other members");
                     return Err(Broken::new("etcd's members agree", format!("etcd-{number}"), text));
                 }
             }
@@ -143,7 +144,10 @@ pub(super) fn rules(change: &Stored<'_>, revision: u64) -> Held {
         let Some(before) = change.before else { return Ok(()) };
         let meta = before.meta();
         if !meta.finalizers.is_empty() && !meta.deleting() {
-            return broken(format!("it went with the finalizers {:?} without having been deleted", meta.finalizers));
+            return broken(format!(
+                "it disappeared with the finalizers {:?}, although nobody deleted it",
+                meta.finalizers
+            ));
         }
         return Ok(());
     };
@@ -154,13 +158,13 @@ pub(super) fn rules(change: &Stored<'_>, revision: u64) -> Held {
     let Some(before) = change.before else { return Ok(()) };
     let old = before.meta();
     if meta.uid != old.uid || meta.created != old.created {
-        return broken("its uid or its time of creation changed".to_owned());
+        return broken("its uid or its creation time changed".to_owned());
     }
     if meta.generation < old.generation {
         return broken(format!("its generation went from {} to {}", old.generation, meta.generation));
     }
     if old.deleting() && !meta.deleting() {
-        return broken("its deletion was taken back".to_owned());
+        return broken("its deletionTimestamp was removed".to_owned());
     }
     let (Some(pod), Some(was)) = (now.as_pod(), before.as_pod()) else { return Ok(()) };
     if was.node.is_some() && pod.node != was.node {

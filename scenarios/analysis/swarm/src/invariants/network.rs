@@ -35,7 +35,7 @@ impl Network {
             more => Err(Broken::new(
                 "no packet passes a policy that forbids it",
                 format!("Service {}", change.key),
-                format!("it has answered {more} requests while its pods were closed"),
+                format!("it has answered {more} requests while a NetworkPolicy blocked its pods"),
             )),
         }
     }
@@ -58,7 +58,7 @@ pub(super) fn record(note: &Note, ctx: &Context<'_>) -> Held {
     let is_shared = (0..node).any(|other| setup.pod_network(other) == range);
     for (_, address) in ctx.world.kubelets()[node as usize].pod_addresses() {
         if is_shared || address.octets()[..3] != range.octets()[..3] || !seen.insert(address) {
-            let text = format!("{address} is not one pod's own in the range {range}/24");
+            let text = format!("the pod address {address} is used twice, or is outside the range {range}/24");
             return Err(Broken::new("addresses are unique", &setup.nodes[node as usize].name, text));
         }
     }

@@ -43,8 +43,10 @@ impl Quotas {
             let used = status.and_then(|used| used.get("pods")?.0.parse::<usize>().ok()).unwrap_or(0);
             self.checked += 1;
             if used > hard || count > hard + RACES {
-                let text =
-                    format!("with {} there are {count} pods, {used} in its books, and {hard} are allowed", change.key);
+                let text = format!(
+                    "with {} there are {count} pods; the quota records {used} as used, and allows {hard}",
+                    change.key
+                );
                 return Err(Broken::new("no quota is exceeded", &quota.meta.name, text));
             }
         }

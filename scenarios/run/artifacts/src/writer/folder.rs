@@ -158,7 +158,11 @@ impl Output {
             taken.insert(entry.name.clone());
             changed.remove(&**name);
             let (path, new) = (self.folder.join(&*name), self.folder.join(&entry.name));
-            let why = if is_input(name) { format!("{} is an input and is kept", path.display()) } else { kept(&path) };
+            let why = if is_input(name) {
+                format!("{} is an input of the run, so it is kept", path.display())
+            } else {
+                kept(&path)
+            };
             self.written.notes.push(format!("{why}; the new file is {}", new.display()));
         }
         let changed = changed.into_iter().map(|name| self.folder.join(name)).filter(|path| path.exists());
@@ -223,7 +227,7 @@ impl Output {
         let free = |name: &str| fs::symlink_metadata(self.folder.join(name)).is_err();
         let moved = self.folder.join(beside(self.source.manifest, free));
         self.written.notes.push(format!(
-            "{} lists no files of a run; it is {} from here on",
+            "{} is not wavetank's list of the files of a run, so it was renamed to {}",
             path.display(),
             moved.display()
         ));
@@ -232,7 +236,7 @@ impl Output {
 }
 
 fn kept(path: &Path) -> String {
-    format!("{} was written or changed by something other than a run and is kept", path.display())
+    format!("{} was written or changed by something other than a run, so it is kept", path.display())
 }
 
 /// Creates the folders of a file. Links are not followed: they may lead out of `root`.
@@ -339,7 +343,7 @@ mod tests {
                 expected.map(|line| if line.ends_with(": ") { format!("{line}{turn}") } else { line.to_owned() });
             assert_eq!(folder.files(), expected);
             let notes = written.notes.join("\n");
-            assert!(notes.contains("something other than a run and is kept; the new file is "), "{notes}");
+            assert!(notes.contains("something other than a run, so it is kept; the new file is "), "{notes}");
             assert_eq!(notes.contains("trace.jsonl"), turn == "two", "{notes}");
         }
     }

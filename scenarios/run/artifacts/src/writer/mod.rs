@@ -150,7 +150,7 @@ pub fn check_folder(folder: &Path) -> Result<(), String> {
     let Some(place) = above.into_iter().find(|place| place.symlink_metadata().is_ok()) else { return Ok(()) };
     let cannot = |why: &dyn std::fmt::Display| Err(format!("cannot write into {}: {why}", folder.display()));
     if !place.exists() {
-        return cannot(&format!("{} is a link to nothing", place.display()));
+        return cannot(&format!("{} is a broken symlink", place.display()));
     }
     if !place.is_dir() {
         return cannot(&format!("{} is a file, not a folder", place.display()));

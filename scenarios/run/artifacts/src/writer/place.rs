@@ -111,7 +111,9 @@ impl Place {
     pub(super) fn note(&self, folder: &Path, source: &Source) -> Option<String> {
         let (usual, what) = match &self.folders {
             Folders::Named(folder) => (folder.clone(), "which are replaced".to_owned()),
-            Folders::Free(names) => (self.out().join(&names[0]), format!("so these are in {}", folder.display())),
+            Folders::Free(names) => {
+                (self.out().join(&names[0]), format!("so the files of this run are in {}", folder.display()))
+            }
         };
         let list = Manifest::read(&usual, source.manifest).filter(|list| !self.owns(&usual, list))?;
         let owner = usual.join(list.script?);

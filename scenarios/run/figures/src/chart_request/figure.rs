@@ -276,7 +276,9 @@ impl FigureRequest {
         (percent > 0.0
             && (self.description.has_rows() || self.description.diagram.is_some())
             && self.detail != Detail::High)
-            .then(|| format!("the figure is {percent} % too high for the size `{size}`; fewer rows would fit"))
+            .then(|| {
+                format!("the figure is {percent} % too tall for the size `{size}`; show fewer rows to make it fit")
+            })
     }
 
     fn theme(&self, theme: &Theme) -> Theme {

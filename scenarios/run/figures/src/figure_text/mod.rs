@@ -30,10 +30,10 @@ impl FileError {
         match self {
             FileError::Syntax { file, line, message } => Diagnostic::new(message)
                 .at(Place::line(file, *line))
-                .with_hint("a figure is described in TOML; `wavetank chart --describe` prints one"),
+                .with_hint("a figure description is a TOML file; `wavetank chart --describe` prints an example"),
             FileError::Key { file, line, error } => error.diagnostic().at(Place::line(file, *line)),
             FileError::TooLarge(file) => Diagnostic::new(format!(
-                "{file} is too large for the description of a figure: the limit is {} KiB",
+                "{file} is too large for a figure description: the limit is {} KiB",
                 MAX_SIZE / 1024
             )),
         }

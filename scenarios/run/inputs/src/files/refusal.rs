@@ -39,23 +39,25 @@ pub enum Refusal {
 
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const ALLOW: &str = "copy the file into the folder, or allow its place with --allow-read DIR";
+        const ALLOW: &str = "copy the file into the folder, or allow the folder that it is in with --allow-read DIR";
         match self {
             Refusal::Missing => f.write_str(MISSING),
             Refusal::Above => f.write_str(
-                "only files in the script's own folder can be read; a relative path may also lead into the folder of a \
-                 wavetank.toml above it, or into one that you allow with --allow-read DIR",
+                "only files in the script's own folder can be read; a relative path may also lead into a parent folder \
+                 that has a wavetank.toml, or into a folder that you allow with --allow-read DIR",
             ),
             Refusal::LinkOut => write!(f, "a symlink leads out of the folder that may be read; {ALLOW}"),
-            Refusal::OutOfReach => write!(f, "it is outside of the page's folder and of its repository; {ALLOW}"),
+            Refusal::OutOfReach => write!(f, "it is outside of the lesson's folder and of its repository; {ALLOW}"),
             Refusal::NoKustomization => write!(f, "it is outside of the overlay and its bases; {ALLOW}"),
             Refusal::Dangling => f.write_str("it is a link to a file that does not exist"),
             Refusal::Loop => f.write_str("too many levels of symbolic links: they form a loop"),
-            Refusal::Circle => f.write_str("it is a link to a folder that contains it, or one of too many in a row"),
+            Refusal::Circle => {
+                f.write_str("it is a link to a folder that contains it, or part of a chain of too many links")
+            }
             Refusal::Special => f.write_str("it is a pipe, a device or a socket; save its content as a regular file"),
             Refusal::Folder => f.write_str("it is a folder"),
             Refusal::TooLarge(limit) => write!(f, "it has more than {limit} bytes"),
-            Refusal::TooMany => f.write_str("the folder has too many files; move the script into a smaller one"),
+            Refusal::TooMany => f.write_str("the folder has too many files; move the script into a smaller folder"),
             Refusal::Damaged(why) => write!(f, "the values of its Secrets cannot be removed: {why}"),
             Refusal::System(why) => f.write_str(why),
         }

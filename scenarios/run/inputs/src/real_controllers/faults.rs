@@ -50,15 +50,17 @@ pub struct WriteName {
 #[derive(Debug, thiserror::Error)]
 pub enum NameError {
     #[error(
-        "{0:?} is no fault; write it like \"crash: create secrets/login #1\" or \"down: step 2\". A write \
-         can have crash, long-crash, error, conflict and lost-reply, and a step down, expire and stale"
+        "{0:?} is not a fault; write it like \"crash: create secrets/login #1\" or \"down: step 2\". The faults of a \
+         write are crash, long-crash, error, conflict and lost-reply. The faults of a step are down, expire and stale"
     )]
     Fault(String),
-    #[error("{0:?} is no fault of a write; these are crash, long-crash, error, conflict and lost-reply")]
+    #[error("{0:?} is not a fault that a write can have; use crash, long-crash, error, conflict or lost-reply")]
     WriteFault(String),
-    #[error("{0:?} names no write; write it like \"create secrets/login\" or \"patch queues/mail/status #2\"")]
+    #[error(
+        "{0:?} does not name a write request; write it like \"create secrets/login\" or \"patch queues/mail/status #2\""
+    )]
     Write(String),
-    #[error("{0:?} names no ServiceAccount; write it like \"operator\" or \"shop/operator\"")]
+    #[error("{0:?} does not name a ServiceAccount; write it like \"operator\" or \"shop/operator\"")]
     Account(String),
 }
 

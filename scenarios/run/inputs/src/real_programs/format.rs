@@ -157,9 +157,9 @@ struct Header {
 pub enum FormatError {
     #[error("{0}")]
     Unreadable(String),
-    #[error("it is no recording of wavetank")]
+    #[error("it is not a wavetank recording")]
     Foreign,
-    #[error("it has version {0} of the format, and this wavetank reads version {VERSION}")]
+    #[error("it has format version {0}, but this wavetank reads version {VERSION}")]
     Version(u64),
     #[error("line {0} is damaged")]
     Damaged(usize),

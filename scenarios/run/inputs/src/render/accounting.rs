@@ -59,7 +59,8 @@ pub(super) fn add_unread(changed: &[ChangedFile], sides: &[Side<'_>; 2], scope: 
     let (mut outside, mut irrelevant) = (Vec::new(), Vec::new());
     for (file, name) in changed.iter().zip(&names).filter(|(_, name)| !written.contains(*name)) {
         let why = if is_silent(file, sides.each_ref().map(|side| side.usage)) {
-            "the template prints nothing with the values that its chart gets; list others below [[charts]] in wavetank.toml"
+            "the template renders nothing with the chart's current values; list other values under [[charts]] in \
+             wavetank.toml"
         } else if file.iter().zip(&read).any(|(path, read)| read.contains(path)) {
             continue;
         } else if has_no_effect(file, name, sides) {
@@ -85,8 +86,12 @@ pub(super) fn add_unread(changed: &[ChangedFile], sides: &[Side<'_>; 2], scope: 
         }
     }
 
-    note_files("changed files outside of the checked paths, which nothing in them reads", outside, to);
-    note_files("changed files that are taken to deploy nothing", irrelevant, to);
+    note_files(
+        "changed files that are outside of the checked paths, and that nothing in those paths reads",
+        outside,
+        to,
+    );
+    note_files("changed files that are assumed to deploy nothing", irrelevant, to);
 }
 
 fn note_files(heading: &str, mut files: Vec<String>, to: &mut Compared) {
@@ -125,13 +130,15 @@ fn has_no_effect(file: &ChangedFile, name: &Path, sides: &[Side<'_>; 2]) -> bool
 fn explain_unread([old, tree]: [&Tree; 2], [earlier, path]: &ChangedFile) -> &'static str {
     let is_in_kustomization = || kustomization_in(tree, parent(path)).is_some();
     if tree.files.has_folder(path) {
-        "it is a submodule, and the clone lacks one of its two commits; run `git submodule update --init`, without --depth"
+        "it is a submodule, and its old or its new commit is missing from the clone; run `git submodule update \
+         --init`, without --depth"
     } else if !tree.files.has(path) && !old.files.has(earlier) {
         "the sparse checkout leaves it out"
     } else if has_values(path) {
-        "no chart has these values; list them below [[charts]] in wavetank.toml, or name your renderer with --render"
+        "no chart is rendered with these values; list the file under [[charts]] in wavetank.toml, or give your own \
+         render command with --render"
     } else if has_ending(path, "yaml yml") && is_in_kustomization() {
-        "no kustomization that is built lists it"
+        "none of the kustomizations that wavetank builds lists it"
     } else {
         "no renderer reads it; if it affects the cluster, use [[charts]] in wavetank.toml or --render"
     }

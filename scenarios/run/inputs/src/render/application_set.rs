@@ -43,7 +43,9 @@ pub(super) fn applications(following: &mut Following<'_>) -> Result<Rendered, Re
 }
 
 fn unknown(what: &str) -> RenderError {
-    RenderError::Unsupported(format!("wavetank cannot evaluate {what}; use --render, as with `argocd appset generate`"))
+    RenderError::Unsupported(format!(
+        "wavetank cannot evaluate {what}; use --render with a command such as `argocd appset generate`"
+    ))
 }
 
 fn generate(following: &mut Following<'_>, generator: &Value) -> Result<Vec<Parameters>, RenderError> {
@@ -56,7 +58,9 @@ fn generate(following: &mut Following<'_>, generator: &Value) -> Result<Vec<Para
     match (&fields[..], list(generator, "/matrix/generators")) {
         (["list"], _) => Ok(list(generator, "/list/elements").iter().map(|element| flat(element, "")).collect()),
         (["clusters"], _) if generator["clusters"]["selector"].is_null() => {
-            following.found.note("the generator clusters is assumed to find only the cluster of Argo CD".to_owned());
+            following
+                .found
+                .note("the `clusters` generator is assumed to find only the cluster in which Argo CD runs".to_owned());
             let server = "https://kubernetes.default.svc";
             let mut local = flat(&json!({"name": "in-cluster", "nameNormalized": "in-cluster", "server": server}), "");
             local.extend(flat(&filled(&generator["clusters"]["values"], &local)?, "values"));

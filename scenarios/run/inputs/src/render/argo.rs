@@ -128,7 +128,7 @@ fn unsupported(tree: &mut Tree, folder: &Path, what: &str) -> Result<Rendered, R
     for file in tree.below(folder, &|_| true)?.iter().filter(|file| !has_extension(file, &["md"])) {
         tree.bytes(file, Role::Argument)?;
     }
-    Err(RenderError::Unsupported(format!("it uses {what}; name a command that renders it with --render")))
+    Err(RenderError::Unsupported(format!("it uses {what}; use --render to give a command that renders it")))
 }
 
 /// `folder` is that of a chart in a git repository.
@@ -255,5 +255,5 @@ pub(super) fn glob(pattern: &str, star: &str) -> Result<Regex, RenderError> {
     let signs = signs.into_iter().chain([(r"\[", "["), (r"\]", "]"), (r"\-", "-")]);
     let expression = signs.fold(regex::escape(pattern), |text, (sign, meaning)| text.replace(sign, meaning));
     Regex::new(&format!("^({expression})$"))
-        .map_err(|_| RenderError::Unsupported(format!("{pattern} is no valid pattern")))
+        .map_err(|_| RenderError::Unsupported(format!("{pattern} is not a valid pattern")))
 }

@@ -91,8 +91,8 @@ pub fn compare(
     let mut old_candidates = before.candidates(&present(before.tree, &earlier))?;
     // Such a gate would pass every change.
     if is_revision && new_candidates.is_empty() && old_candidates.is_empty() {
-        let why = "it has no manifests, neither now nor at the base\n\
-            help: a hidden folder counts only if you name it, and --render names a command that prints manifests";
+        let why = "it has no manifests, neither now nor at the base\nhelp: a hidden folder is read only if you name \
+                   it; if a command generates the manifests, give it with --render";
         return Err(after.tree.error(&absolute[0], why));
     }
 
@@ -238,6 +238,11 @@ fn earlier_options(old: &Tree, new: &Tree, options: &Options, moves: &[(PathBuf,
     let (values, lacking): (Vec<PathBuf>, Vec<PathBuf>) =
         options.values.iter().map(earlier).partition(|it| old.files.has(it));
 
-    let note = |path: &PathBuf| format!("the base is rendered without {}, which it lacks", new.shown(path).display());
+    let note = |path: &PathBuf| {
+        format!(
+            "the base is rendered without {}, because that file does not exist at the base",
+            new.shown(path).display()
+        )
+    };
     (Options { values, ..options.clone() }, lacking.iter().map(note).collect())
 }

@@ -105,7 +105,7 @@ impl Loader<'_> {
 
     fn complete(&mut self, files: Bundle, path: &Path, depth: usize) -> Result<Chart, RenderError> {
         if depth > MAX_DEPTH {
-            return Err(self.tree.error(path, format!("more than {MAX_DEPTH} charts depend on each other")));
+            return Err(self.tree.error(path, format!("chart dependencies are nested more than {MAX_DEPTH} deep")));
         }
         let about = document(&files, CHART).map_err(|why| self.tree.error(&path.join(CHART), why))?;
         let requirements = document(&files, "requirements.yaml").unwrap_or_default();

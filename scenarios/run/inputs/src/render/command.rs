@@ -115,9 +115,9 @@ impl Commands<'_> {
 
 fn read_output(printed: Vec<u8>, may_be_empty: bool) -> Result<Rendered, RenderError> {
     let describe = |why: String| RenderError::Unsupported(format!("the output of --render {why}"));
-    let text = decode_marked(printed).map_err(|why| describe(format!("is no text: {why}")))?;
+    let text = decode_marked(printed).map_err(|why| describe(format!("is not text: {why}")))?;
     let documents =
-        import::documents(&text).map_err(|(line, why)| describe(format!("is wrong in line {line}: {why}")))?;
+        import::documents(&text).map_err(|(line, why)| describe(format!("is invalid in line {line}: {why}")))?;
 
     let mut rendered = Rendered::default();
     documents.into_iter().for_each(|(line, document)| add_objects(document, line, &mut rendered));

@@ -78,7 +78,9 @@ pub(super) fn follow(tree: &mut Tree, rendered: &mut Rendered, others: &[Object]
             continue;
         }
         if seen.len() > MAX_FOLLOWED {
-            return Err(RenderError::Unsupported(format!("more than {MAX_FOLLOWED} objects of Flux and Argo CD")));
+            return Err(RenderError::Unsupported(format!(
+                "there are more than {MAX_FOLLOWED} Flux and Argo CD objects to follow"
+            )));
         }
         let deployed = deployed_by(tree, &object, [&rendered.objects, others])?;
 
@@ -172,10 +174,11 @@ impl Following<'_> {
 
         if !name.is_empty() {
             let place = if root == tree.root { "this repository".into() } else { tree.shown(root) };
-            self.found.note(format!("{url} is {}, whatever revision is asked for", place.display()));
+            self.found.note(format!("{url} is assumed to be {}, whichever revision is requested", place.display()));
         }
-        let why =
-            RenderError::Unsupported("it asks for another revision, and only the files on disk are read".to_owned());
+        let why = RenderError::Unsupported(
+            "it asks for another revision, but wavetank reads only the files on disk".to_owned(),
+        );
         let input = digest([self.object.title(), pinned_revision(revision)]);
         self.found.unused.push(Unrendered::of(self.object, &why, input));
         Ok(root.to_owned())

@@ -253,7 +253,7 @@ impl Discovery<'_> {
             Ok(content) if is_dump(&content) => return Ok(None),
             Ok(content) if has_extension(file, &MANIFESTS) => self.tree.read_manifests(&content, file),
             Ok(content) if !content.contains("apiVersion") => return Ok(None),
-            Ok(_) => unsupported("it is Jsonnet; name a command that renders it with --render"),
+            Ok(_) => unsupported("it is Jsonnet; use --render to give a command that renders it"),
             Err(error) => Err(error),
         };
 
@@ -503,7 +503,9 @@ fn join_applications(rendered: &mut Rendered, chart: &str) {
     let unplaced = count_unplaced(rendered);
     rendered.fill_namespace(&usual);
     if count_unplaced(rendered) < unplaced {
-        rendered.note(format!("{chart} is assumed to be in the namespace {usual}, as most of what it deploys"));
+        rendered.note(format!(
+            "{chart} is assumed to be in the namespace {usual}, like most of the objects that it deploys"
+        ));
     }
 }
 

@@ -176,7 +176,9 @@ fn pack(wanted: &[Compared], optional: &[Compared], maximum: usize) -> Vec<Compa
         placed.extend(new);
     }
 
-    let why = RenderError::Unsupported("it defines the same objects as another one; name it alone".to_owned());
+    let why = RenderError::Unsupported(
+        "it defines the same objects as another environment; pass only its path to check it".to_owned(),
+    );
     let left_over = waiting
         .iter()
         .map(|it| Unrendered::new(format!("Environment {}", it.name), (&it.name).into(), &why, digest([&it.name])));

@@ -63,7 +63,10 @@ fn look_for_dependencies(following: &mut Following<'_>) {
     for dependency in list(&following.object.value, "/spec/dependsOn") {
         let reference = json!({"kind": kind, "name": dependency["name"], "namespace": dependency["namespace"]});
         if find_object(following, &reference).is_none() {
-            following.add_obstacle(format!("it waits for the {kind} {}, which no file has", text(dependency, "/name")));
+            following.add_obstacle(format!(
+                "it waits for the {kind} {}, which is not in any file",
+                text(dependency, "/name")
+            ));
         }
     }
 }
@@ -150,9 +153,10 @@ pub(super) fn release(following: &mut Following<'_>) -> Result<Rendered, RenderE
     release.has_revisions = true;
 
     let mut rendered = release.render(following.tree, &chart).map_err(|error| match error {
-        RenderError::Program(ProgramError::Failed(..)) if has_secret => {
-            RenderError::Unsupported("helm fails, and its message may quote a Secret; run `helm template`".to_owned())
-        }
+        RenderError::Program(ProgramError::Failed(..)) if has_secret => RenderError::Unsupported(
+            "helm fails, and its error is hidden because it may quote a Secret; run `helm template` to see it"
+                .to_owned(),
+        ),
         other => other,
     })?;
     for renderer in list(spec, "/postRenderers") {
@@ -301,7 +305,7 @@ fn source(following: &mut Following<'_>, reference: &Value) -> Value {
     let spec = find_object(following, reference).map(|source| without_schedule(&source["spec"])).unwrap_or_default();
     if spec.is_null() && reference["name"] != BOOTSTRAP {
         let (kind, name) = (text(reference, "/kind"), text(reference, "/name"));
-        following.add_obstacle(format!("its source is the {kind} {name}, which no file has"));
+        following.add_obstacle(format!("its source is the {kind} {name}, which is not in any file"));
     }
     following.tree.depend_on(&spec);
     spec

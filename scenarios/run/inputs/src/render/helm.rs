@@ -207,7 +207,8 @@ fn render_upgrade(
         Err(ProgramError::Failed(..)) if reads_cluster() => {
             let output = tree.run(Program::Helm, arguments, files)?;
             rendered.note(format!(
-                "the release {} is rendered with .Release.IsInstall, because its upgrade fails if `lookup` finds nothing",
+                "the release {} is rendered as a first installation (.Release.IsInstall), because its upgrade fails if \
+                 `lookup` finds nothing",
                 run.release
             ));
             Ok(output)

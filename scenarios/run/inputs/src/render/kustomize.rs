@@ -84,7 +84,7 @@ fn discreet(message: &str) -> &str {
     if has(&["literal source"]) {
         "invalid literal source, expected key=value"
     } else if has(&["Secret", "stringData"]) && has(&["unable to parse", "with config"]) {
-        "a patch or generator of a Secret is invalid; `kustomize build` shows it"
+        "a patch or generator of a Secret is invalid; run `kustomize build` to see the error"
     } else {
         message
     }

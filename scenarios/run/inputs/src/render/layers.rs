@@ -82,7 +82,7 @@ impl<'a> Layers<'a> {
 
     pub fn add(&mut self, folder: &Path, mut kustomization: Value) -> Result<(), RenderError> {
         if self.open.len() >= MAX_DEPTH {
-            return Err(self.tree.error(folder, format!("more than {MAX_DEPTH} kustomizations within each other")));
+            return Err(self.tree.error(folder, format!("kustomizations are nested more than {MAX_DEPTH} deep")));
         }
         let file = kustomization_in(self.tree, folder).unwrap_or_else(|| folder.join(KUSTOMIZATIONS[0]));
         self.entered.insert(folder.to_owned());
@@ -248,7 +248,7 @@ impl<'a> Layers<'a> {
             self.files.entry(path).or_insert(content);
         } else if PLUGINS.contains(&field) {
             let plugins = if is_inline() { api::yaml_documents(entry).ok() } else { self.plugins(folder, entry)? };
-            let unknown = || self.tree.error(folder, format!("cannot tell which files its {field} read"));
+            let unknown = || self.tree.error(folder, format!("cannot determine which files its {field} read"));
             plugins.ok_or_else(unknown)?.iter().try_for_each(|plugin| self.plugin(plugin, folder))?;
         } else if LAYERS.contains(&field) || FILES.contains(&field) && !is_inline() {
             let path = self.local(folder, entry)?;
@@ -263,9 +263,10 @@ impl<'a> Layers<'a> {
     fn local(&self, folder: &Path, entry: &str) -> Result<PathBuf, RenderError> {
         let climbs = Path::new(&kubectl::clean_path(entry)).iter().filter(|part| *part == "..").count();
         if entry.contains(":/") || entry.starts_with(['/', '\\']) || climbs >= folder.iter().count() {
-            return Err(self
-                .tree
-                .error(folder, format!("{entry} is no relative path, and wavetank fetches nothing for this field")));
+            return Err(self.tree.error(
+                folder,
+                format!("{entry} is not a relative path, and wavetank does not download files for this field"),
+            ));
         }
         Ok(join(folder, entry))
     }
@@ -287,8 +288,10 @@ impl<'a> Layers<'a> {
         }
         // It stays out of the log, so that a change of it is not taken as read.
         if is_encrypted(self.tree, path) {
-            self.found
-                .note(format!("{} is encrypted; it is assumed to have only Secrets", self.tree.shown(path).display()));
+            self.found.note(format!(
+                "{} is encrypted; it is assumed to contain only Secrets",
+                self.tree.shown(path).display()
+            ));
             self.files.insert(path.to_owned(), Vec::new());
             return Ok(());
         }
@@ -311,7 +314,11 @@ impl<'a> Layers<'a> {
         if plugin["apiVersion"] != "builtin" {
             return Err(self.tree.error(
                 folder,
-                format!("it needs the plugin {}, and none is run; build it with --render", text(plugin, "/kind")),
+                format!(
+                    "it needs the plugin {}, but wavetank starts no plugins; use --render to give a command that \
+                     builds it",
+                    text(plugin, "/kind")
+                ),
             ));
         }
         let mut settings = plugin.as_object().cloned().unwrap_or_default();
@@ -359,7 +366,7 @@ impl<'a> Layers<'a> {
             release.add_file(self.tree, &path)?;
         }
         if !matches!(text(chart, "/valuesMerge"), "" | "override") {
-            return Err(RenderError::Unsupported("wavetank knows only `valuesMerge: override`".to_owned()));
+            return Err(RenderError::Unsupported("wavetank supports only `valuesMerge: override`".to_owned()));
         }
 
         let [name, version, repository] = ["/name", "/version", "/repo"].map(|field| scalar_at(chart, field));

@@ -134,7 +134,7 @@ impl Rendered {
             let fields = ["replicas", "minReplicas", "parallelism", "instances"];
             let counts = fields.iter().filter_map(|field| Some((field, object.value["spec"][field].as_u64()?)));
             if let Some((field, count)) = counts.filter(|(_, count)| *count > MAX_REPLICAS).max_by_key(|it| it.1) {
-                let why = format!("{} has {field}: {count}, and the limit is {MAX_REPLICAS}", object.title());
+                let why = format!("{} has {field}: {count}, but the limit is {MAX_REPLICAS}", object.title());
                 return Err(RenderError::Syntax { path: object.origin.file.clone(), line: object.origin.line, why });
             }
         }
@@ -155,7 +155,7 @@ impl Rendered {
             && value["metadata"]["generateName"].is_null()
             && !text(&value, "/kind").ends_with("List")
         {
-            let why = format!("the object lacks {}", field[1..].replace('/', "."));
+            let why = format!("the object has no {}", field[1..].replace('/', "."));
             let error = RenderError::Syntax { path: file.clone(), line, why };
             let what = format!("File {}", file.display());
             self.unrendered.push(Unrendered::new(what, file, &error, digest([value.to_string()])));

@@ -66,7 +66,8 @@ pub fn render_in(folder: &Folder, names: &[&str]) -> Result<Rendered, RenderErro
 
 fn locate(folder: &Folder, names: &[&str]) -> Result<Vec<PathBuf>, RenderError> {
     if names.contains(&DASH) {
-        let why = format!("a script cannot read {INPUT}; save the cluster in a file beside it, and name that");
+        let why =
+            format!("a script cannot read {INPUT}; save the cluster in a file next to the script, and name that file");
         return Err(RenderError::Unsupported(why));
     }
     let path =

@@ -225,7 +225,10 @@ impl Tree {
                 }
             }
         }
-        Err(self.error(top, format!("it has more than {MAX_FOLDERS} folders; name those with manifests")))
+        Err(self.error(
+            top,
+            format!("it has more than {MAX_FOLDERS} folders; name only the folders that contain manifests"),
+        ))
     }
 
     pub fn run(&mut self, program: Program, arguments: &[String], files: &Bundle) -> Result<String, ProgramError> {

@@ -76,20 +76,22 @@ impl Variables {
         let filled = self.fill(&text, &mut gaps);
         object.origin.has_unknown_values |= !gaps.unknown.is_empty();
         for name in &gaps.unknown {
-            let note = format!("Flux's variable {name} is not in the files; it has its default or its own name");
+            let note = format!(
+                "Flux's variable {name} is not in the files; wavetank uses its default, or else its name as the value"
+            );
             following.found.note(note);
         }
         for name in &gaps.unset {
             let why = format!("{} uses the variable {name}, which is not set", object.title());
-            following.found.note(format!("{why}; it is empty here, as before kustomize-controller 1.9"));
-            following.add_obstacle(format!("{why}; kustomize-controller 1.9 and later refuse that"));
+            following.found.note(format!("{why}; wavetank leaves it empty, as kustomize-controller did before 1.9"));
+            following.add_obstacle(format!("{why}; kustomize-controller 1.9 and later treat that as an error"));
         }
 
         let value = api::yaml_document(&filled).ok().filter(|value| !name(value).is_empty());
         let why = match (&value, gaps.with_function.keys().next()) {
             // The rest of the expression may be a part of a password.
-            (_, Some(name)) => Some(format!("wavetank knows only defaults of variables, not ${{{name}…}}")),
-            (None, None) => Some("it is invalid with its variables".to_owned()),
+            (_, Some(name)) => Some(format!("wavetank supports only plain variables and defaults, not ${{{name}…}}")),
+            (None, None) => Some("it is invalid after its variables are substituted".to_owned()),
             (Some(_), None) => None,
         };
         if let Some(why) = &why {

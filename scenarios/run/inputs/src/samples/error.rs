@@ -44,14 +44,24 @@ pub enum Cause {
     #[error("{} looks like a counter, which only grows\nread its rate with #{{ file: …, counter: true }}, or query sum(rate({}[5m])); if it is a rate, add `counter: false`", quoted(.0), shortened(.0))]
     Counter(String),
     #[error(
-        "the counter falls from {0} to {1}, which is too high for a restart at 0\nif it is a sum of counters, export each of them and add `sum: true`, or query sum(rate(…[5m]))"
+        "the counter falls from {0} to {1}, which is too high to be a reset to 0\nif it is a sum of counters, export \
+         each of them and add `sum: true`, or query sum(rate(…[5m]))"
     )]
     CounterFalls(f64, f64),
-    #[error("the rate of a counter needs two samples\nexport a range of time")]
+    #[error("the rate of a counter needs two samples\nexport a time range instead of a single instant")]
     OneSample,
-    #[error("the column {} may be a label, a total or another amount, which `sum` would add to the load\nname labels with #{{ file: …, labels: [{:?}] }}, or choose a `column`; `labels: []` adds up all columns", quoted(.0), shortened(.0))]
+    #[error(
+        "the column {} may be a label, a total or another amount, which `sum` would add to the load\n\
+         if it is a label, say so with #{{ file: …, labels: [{:?}] }}, or choose a `column`; `labels: []` adds up all \
+         columns",
+        quoted(.0), shortened(.0)
+    )]
     MayBeLabel(String),
-    #[error("a time comes twice, in rows that differ in {}\nif that column is a label, add it to #{{ file: …, labels: [{:?}] }}; {SUMMER}", quoted(.0), shortened(.0))]
+    #[error(
+        "the same time appears twice, in rows that differ in {}\n\
+         if that column is a label, add it to #{{ file: …, labels: [{:?}] }}; {SUMMER}",
+        quoted(.0), shortened(.0)
+    )]
     RowsDiffer(String),
     /// The name of the series, and the time of the sample.
     #[error("{} at {}: {}", quoted(.0), .1, .2)]
@@ -62,45 +72,75 @@ pub enum Cause {
     Time(String),
     #[error("dates like {} may have the day or the month first\nwrite dates like 2026-01-31 10:00:00", quoted(.0))]
     DayOrMonth(String),
-    #[error("{} looks like a spreadsheet's number of days\nsay what it is: #{{ file: …, time_unit: \"spreadsheet\" }}, or \"s\" for seconds", quoted(.0))]
+    #[error(
+        "{} looks like a spreadsheet's date number\n\
+         name the unit: #{{ file: …, time_unit: \"spreadsheet\" }}, or \"s\" for seconds",
+        quoted(.0)
+    )]
     SpreadsheetDate(String),
     #[error("{} may be a date or a number\nwrite dates like 2026-01-31 10:00:00, or name the unit: #{{ file: …, time_unit: \"s\" }}", quoted(.0))]
     CompactDate(String),
-    #[error("the unit of the times below {} is unknown\nname it: #{{ file: …, time_unit: \"s\" }}, or \"ms\", \"min\", \"h\", \"d\"", quoted(.0))]
+    #[error(
+        "the unit of the times in the column {} is unknown\n\
+         name it: #{{ file: …, time_unit: \"s\" }}, or \"ms\", \"min\", \"h\", \"d\"",
+        quoted(.0)
+    )]
     TimeUnit(String),
-    #[error("{} is another kind of time than that of the first row\n{TIMES}", quoted(.0))]
+    #[error("the time {} has a different format than the time in the first row\n{TIMES}", quoted(.0))]
     MixedTimes(String),
-    #[error("a time comes twice, with different values\ngive each series a column; {SUMMER}")]
+    #[error("the same time appears twice, with different values\ngive each series its own column; {SUMMER}")]
     SameTime,
     #[error(
-        "the time is out of order\nsort the rows by time, or name the columns that tell series apart with `labels: […]`; {SUMMER}"
+        "the time is out of order\nsort the rows by time, or name the columns that identify a series with `labels: \
+         […]`; {SUMMER}"
     )]
     Order,
     #[error("{} is not a number\nleave the cell empty where there is no value", quoted(.0))]
     Number(String),
-    #[error("{} is negative\na load or a metric is at least 0", quoted(.0))]
+    #[error("{} is negative\na load or a metric must be at least 0", quoted(.0))]
     Negative(String),
-    #[error("the unit of {} is not one of {}\nexport plain numbers: in Grafana, turn off \"Formatted data\"", quoted(.0), .1)]
+    #[error(
+        "the unit of {} is not a unit of {}\n\
+         export plain numbers: in Grafana, turn off \"Formatted data\"",
+        quoted(.0), .1
+    )]
     Unit(String, &'static str),
-    #[error("the unit in the heading {} is not one of {}\nname the unit that the numbers have, in the form #{{ file: …, unit: {:?} }}; upper and lower case differ, and `times` converts from any other", quoted(.0), .1.units(), .1.base_unit())]
+    #[error(
+        "the unit in the heading {} is not a unit of {}\n\
+         name the unit of the numbers, as in #{{ file: …, unit: {:?} }}; units are case-sensitive, and `times` \
+         converts from any other unit",
+        quoted(.0), .1.units(), .1.base_unit()
+    )]
     HeadingUnit(String, Measure),
-    #[error("`unit` is one of {}, not {}\nupper and lower case differ; `times` converts from any other unit", .1.units(), quoted(.0))]
+    #[error(
+        "`unit` must be a unit of {}, not {}\n\
+         units are case-sensitive; `times` converts from any other unit",
+        .1.units(), quoted(.0)
+    )]
     NoSuchUnit(String, Measure),
-    #[error("the unit in the heading {} is converted already, and `times` would do it again\nremove `times`; to apply both, name the unit with `unit`", quoted(.0))]
+    #[error(
+        "wavetank already converts the unit in the heading {}, and `times` would convert it again\n\
+         remove `times`; to apply both, name the unit with `unit`",
+        quoted(.0)
+    )]
     ConvertedTwice(String),
-    #[error("{} may have decimals or thousands\nname the decimal mark: #{{ file: …, decimal: \",\" }} or \".\"", quoted(.0))]
+    #[error(
+        "the separator in {} may mark decimals or thousands\n\
+         name the decimal mark: #{{ file: …, decimal: \",\" }} or \".\"",
+        quoted(.0)
+    )]
     DecimalMark(String),
     #[error("it has {} series: {}\nchoose one with #{{ file: …, column: \"NAME\" }}, or add them up with `sum: true`", .0.len(), listed(.0))]
     Several(Vec<String>),
     #[error("it has no column or series {}\nit has {}", quoted(.0), listed(.1))]
     NoSuchSeries(String, Vec<String>),
-    #[error("`start` is a time of the file, or a duration since its first time, not {}", quoted(.0))]
+    #[error("`start` must be a timestamp in the file, or a duration since its first timestamp, not {}", quoted(.0))]
     Start(String),
-    #[error("`start` is after its last sample")]
+    #[error("`start` is after the file's last sample")]
     LateStart,
 }
 
-const SMALLER: &str = "export a shorter time, a longer step or fewer series";
+const SMALLER: &str = "export a shorter time range, a larger step or fewer series";
 const FORMS: &str = "save a CSV file with a column of times and one of values, or the JSON of /api/v1/query_range";
 const TIMES: &str = "write times like 2026-01-31 10:00:00, as Unix seconds or milliseconds, or as durations like 90s";
 const SUMMER: &str = "if the clocks changed for summer time, export in UTC";

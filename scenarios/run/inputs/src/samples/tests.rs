@@ -57,7 +57,7 @@ fn units_become_cores_bytes_and_requests_a_second() {
         assert_eq!(chosen(&text, measure, Choice::default()), Ok(vec![(0.0, value)]), "{text}");
     }
     let error = chosen("Time,web\n0,1.5 GiB\n", Measure::Cpu, Choice::default()).unwrap_err();
-    assert!(error.contains("line 2: the unit of `1.5 GiB` is not one of CPU"), "{error}");
+    assert!(error.contains("line 2: the unit of `1.5 GiB` is not a unit of CPU"), "{error}");
 }
 
 #[test]
@@ -68,7 +68,10 @@ fn other_numbers_show_whether_a_mark_separates_thousands() {
     assert_eq!(first("t,a\n0,\"1,234\"\n1,\"2,5\"\n", None), Ok(1.234));
     assert_eq!(first("t;a\n0;1.234\n1;0,125\n", None), Ok(1234.0));
     assert_eq!((first("t,a\n0,1.234\n", None), first("t;a\n0;1,234\n", None)), (Ok(1.234), Ok(1.234)));
-    assert!(first("t;a\n0;1.234\n", None).is_err_and(|error| error.contains("line 2: `1.234` may have decimals or")));
+    assert!(
+        first("t;a\n0;1.234\n", None)
+            .is_err_and(|error| error.contains("line 2: the separator in `1.234` may mark decimals or"))
+    );
     assert_eq!(first("t;a\n0;1.234\n", Some(',')), Ok(1234.0));
 }
 
@@ -112,8 +115,8 @@ fn a_start_skips_what_is_earlier() {
     };
     assert_eq!(from("2026-01-01 11:00"), Ok(vec![(0.0, 2.0), (3_600.0, 3.0)]));
     assert_eq!(from("90m"), Ok(vec![(0.0, 2.0), (1_800.0, 3.0)]));
-    assert!(from("3h").is_err_and(|error| error.contains("after its last sample")));
-    assert!(from("2025-01-01").is_err_and(|error| error.contains("`start` is a time of the file")));
+    assert!(from("3h").is_err_and(|error| error.contains("after the file's last sample")));
+    assert!(from("2025-01-01").is_err_and(|error| error.contains("`start` must be a timestamp in the file")));
 }
 
 #[test]
@@ -130,9 +133,9 @@ fn errors_name_the_line_and_the_cause() {
         ("Time,a\nsoon,1\n15,1\n", "line 2: `soon` is not a time"),
         ("Time,a\n2026-02-30 10:00,1\n", "is not a time"),
         ("Time,a\n1/2/2026 10:00,1\n", "the day or the month first"),
-        ("Time,a\n46023.5,1\n46023.6,1\n", "a spreadsheet's number of days"),
-        ("Time,a\n2026-01-01,1\n15,1\n", "line 3: `15` is another kind of time"),
-        ("Time,a\n0,1\n0,2\n", "line 3: a time comes twice"),
+        ("Time,a\n46023.5,1\n46023.6,1\n", "a spreadsheet's date number"),
+        ("Time,a\n2026-01-01,1\n15,1\n", "line 3: the time `15` has a different format"),
+        ("Time,a\n0,1\n0,2\n", "line 3: the same time appears twice"),
         ("Time,a\n0,1\n30,1\n15,1\n", "line 4: the time is out of order"),
         (r#"{"status": "error", "errorType": "bad_data", "error": "parse error"}"#, "the query failed: `parse error`"),
         (r#"{"status": "success", "data": {"resultType": "matrix", "result": []}}"#, "it has no samples"),
@@ -174,7 +177,7 @@ fn a_unit_in_a_heading_that_does_not_fit_is_no_remark() {
         [(cpu, "%"), (cpu, "% of limit"), (cpu, "MiB"), (memory, "pages"), (memory, "mb"), (memory, "gib")]
     {
         let error = read(measure, &format!("web ({unit})"), "45").unwrap_err();
-        assert!(error.contains(&format!("the unit in the heading `web ({unit})` is not one of")), "{error}");
+        assert!(error.contains(&format!("the unit in the heading `web ({unit})` is not a unit of")), "{error}");
     }
     assert_eq!(read(cpu, "CPU (web)", "2"), Ok(vec![(0.0, 2.0)]));
     assert_eq!(read(memory, "web (kb)", "2 kB"), Ok(vec![(0.0, 2_000.0)]));

@@ -63,12 +63,12 @@ impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Reason::OlderKubernetes { since, change } => {
-                write!(f, "the page shows an older Kubernetes: {change} since {since}")
+                write!(f, "the lesson shows an older Kubernetes: {change} since {since}")
             }
-            Reason::Shortened => write!(f, "the page shows only a part of the output"),
-            Reason::OtherOrder => write!(f, "the page shows the lines in another order"),
+            Reason::Shortened => write!(f, "the lesson shows only a part of the output"),
+            Reason::OtherOrder => write!(f, "the lesson shows the lines in another order"),
             Reason::Watch => write!(f, "the command shows changes as they happen, and they came at other times"),
-            Reason::OtherNodes => write!(f, "the page shows the nodes of another cluster"),
+            Reason::OtherNodes => write!(f, "the lesson shows the nodes of another cluster"),
             Reason::EarlierFailure => {
                 write!(f, "an object is missing, because an earlier command failed or was left out")
             }

@@ -102,13 +102,13 @@ const COLUMNS: &[Columns] = &[
     Columns { since: "1.13", change: WIDE_PODS, new: "NOMINATED NODE", old: &[] },
     Columns {
         since: "1.13",
-        change: "the column READY stands for DESIRED and CURRENT",
+        change: "the column READY replaces DESIRED and CURRENT",
         new: "READY",
         old: &["DESIRED", "CURRENT"],
     },
     Columns {
         since: "1.12",
-        change: "the column COMPLETIONS stands for DESIRED and SUCCESSFUL",
+        change: "the column COMPLETIONS replaces DESIRED and SUCCESSFUL",
         new: "COMPLETIONS",
         old: &["DESIRED", "SUCCESSFUL"],
     },

@@ -44,8 +44,8 @@ impl fmt::Display for TooLarge {
         let (TooLarge { file, line }, size) = (self, LARGEST >> 20);
         write!(
             f,
-            "{file}:{line}: the page is beyond its maximum of {size} MiB, {MAX_FILES} included files, or {DEEPEST} \
-             within each other"
+            "{file}:{line}: the lesson exceeds a limit: at most {size} MiB, {MAX_FILES} included files, and includes \
+             nested {DEEPEST} deep"
         )
     }
 }

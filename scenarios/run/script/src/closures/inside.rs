@@ -357,7 +357,9 @@ fn cache_list(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynamic> 
     let kind = values::kind(arg(args, 0), &run.kinds())?;
     let (namespace, options) = values::which(args.get(1))?;
     if options.fields.is_some() {
-        return Err(Problem::new("a cache has no index by field").hint("filter the list, or use api.list(…)").into());
+        return Err(Problem::new("the cache does not support field selectors")
+            .hint("filter the list, or use api.list(…)")
+            .into());
     }
     let found = run.read(kind, |store| {
         let wanted = |object: &&std::sync::Arc<wavetank_engine::objects::Object>| {
@@ -417,14 +419,15 @@ fn api_delete(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynamic> 
 }
 
 fn api_event(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynamic> {
-    let (first, rest) = args.split_first().ok_or_else(|| Problem::new("an event is about an object"))?;
+    let (first, rest) =
+        args.split_first().ok_or_else(|| Problem::new("an event needs an object as its first argument"))?;
     let words: Vec<String> = rest.iter().map(|word| word.to_string()).collect();
     let (kind, reason, message) = match words.as_slice() {
         [reason, message] => (EventType::Normal, reason, message),
         [kind, reason, message] if kind == "Normal" => (EventType::Normal, reason, message),
         [kind, reason, message] if kind == "Warning" => (EventType::Warning, reason, message),
         _ => {
-            return Err(Problem::new("an event is of the type \"Normal\" or \"Warning\"")
+            return Err(Problem::new("the type of an event must be \"Normal\" or \"Warning\"")
                 .hint("write api.event(pod, \"Warning\", \"TooOld\", \"it is older than a minute\")")
                 .into());
         }
@@ -459,7 +462,7 @@ fn requeue_after(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynami
         (Ok(seconds), ..) => seconds as f64 * 1e9,
         (_, Ok(seconds), _) => seconds * 1e9,
         (.., Ok(text)) => duration::parse(&text).map_err(Problem::new)? as f64,
-        _ => return Err(values::wrong("duration", "text such as \"10s\" or a number of seconds", value).into()),
+        _ => return Err(values::wrong("duration", "a string such as \"10s\" or a number of seconds", value).into()),
     };
     if !(0.0..1e18).contains(&nanoseconds) {
         return Err(Problem::new(format!("a key cannot be reconciled again after {value}"))
@@ -468,11 +471,11 @@ fn requeue_after(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynami
     }
     let wait = Duration::from_nanos(nanoseconds as u64);
     if wait < MIN_WAIT {
-        return Err(Problem::new(
-            "a key that is reconciled again at once would be reconciled forever at the same instant",
-        )
-        .hint("`requeue()` waits 5ms at first and longer each time; requeue_after(…) at least 1ms")
-        .into());
+        return Err(Problem::new("requeueing a key without a delay would reconcile it forever at the same instant")
+            .hint(
+                "use `requeue()`, which waits 5ms at first and longer each time, or give requeue_after(…) at least 1ms",
+            )
+            .into());
     }
     run.again = Again::After(wait);
     Ok(Dynamic::UNIT)
@@ -498,7 +501,7 @@ fn seconds(run: &mut Run, args: &[Dynamic], zero: Instant) -> Fallible<Dynamic> 
         None => run.now.since(zero).as_nanos(),
         Some(value) => match value.clone().into_immutable_string() {
             Ok(text) => duration::parse(&text).map_err(Problem::new)?,
-            Err(_) => return Err(values::wrong("duration", "text such as \"10s\"", value).into()),
+            Err(_) => return Err(values::wrong("duration", "a string such as \"10s\"", value).into()),
         },
     };
     Ok((nanoseconds as f64 / 1e9).into())
@@ -516,7 +519,7 @@ fn age(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynamic> {
     };
     let Ok(at) = calendar::parse_rfc3339_nanos(&created) else {
         return Err(Problem::new(format!("\"{created}\" is not a timestamp"))
-            .hint("age(…) takes an object that is stored, or a text such as \"2026-01-01T00:00:00Z\"")
+            .hint("age(…) takes an object from the cluster, or a string such as \"2026-01-01T00:00:00Z\"")
             .into());
     };
     let now = json::unix(run.now) as f64;

@@ -126,8 +126,8 @@ impl Closures {
     pub fn add(&mut self, role: Role, name: &str, closure: &FnPtr, given_at: Place) -> Fallible<()> {
         let ast = &self.program.ast;
         if !ast.iter_functions().any(|function| function.name == closure.fn_name()) {
-            return Err(Problem::new("this function is defined in another file than the script")
-                .hint("write the closure where it is given; it may call functions of the script")
+            return Err(Problem::new("this function is defined in a module, not in the script itself")
+                .hint("write the closure directly in the call; it may call functions that the script defines")
                 .into());
         }
         if let Some(problem) = wrong_parameters(ast, closure, role.parameters()) {
@@ -167,8 +167,9 @@ impl Closures {
             before.is_ok() && before != after
         });
         if changed && result.is_ok() {
-            let problem = Problem::new("this function changes a variable from outside, and the change is lost")
-                .hint("keep data in a field of `this`: this.count = 1");
+            let problem =
+                Problem::new("this function changes a variable that is defined outside of it, and the change is lost")
+                    .hint("keep data in a field of `this`: this.count = 1");
             return (run, Err(self.at(problem, &registered.given_at, true)));
         }
         (run, result)
@@ -228,7 +229,7 @@ impl Closures {
             if count.fetch_add(1, Ordering::Relaxed) < limit {
                 return None;
             }
-            let text = format!("one run has used up its {} operations", with_commas(limit));
+            let text = format!("one call of this function has used up its {} operations", with_commas(limit));
             let hint =
                 format!("a loop may never end; raise the limit with --limit reconcile={}", limit.saturating_mul(10));
             Some(Dynamic::from(Problem::new(text).hint(hint)))
@@ -252,8 +253,11 @@ impl Closures {
             Ok(_) => None,
             Err(problem) => {
                 let problem = Problem::new(format!("`this` does not hold plain data: {problem}"));
-                let script_error =
-                    self.misfit(Role::Reconcile, controller, problem.hint("text, numbers, arrays, maps"));
+                let script_error = self.misfit(
+                    Role::Reconcile,
+                    controller,
+                    problem.hint("store only strings, numbers, arrays and maps in `this`"),
+                );
                 return Ran { logged, end: End::Failed(script_error), memory: None };
             }
         };
@@ -360,7 +364,7 @@ fn copied(value: &Dynamic) -> Fallible<Dynamic> {
     let value = value.flatten_clone();
     if value.is::<Cluster>() || value.is::<Handle>() {
         let what = if value.is::<Cluster>() { "the cluster" } else { "a process" };
-        return Err(Problem::new(format!("this function uses {what}, which belongs to the script"))
+        return Err(Problem::new(format!("this function uses {what}, which only the script itself can use"))
             .hint("in such a function, read with `cache` and act with `api`: api.delete(\"pods\", key)")
             .into());
     }

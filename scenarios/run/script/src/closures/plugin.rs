@@ -163,7 +163,8 @@ pub(super) fn reasons(answer: &Dynamic, nodes: usize) -> Result<Vec<Option<Text>
         (_, Ok(text)) => Ok(Some(text.to_string().into())),
         _ => {
             let kind = readable_type(item.type_name());
-            Err(Problem::new(format!("a filter returns true, false or a reason for each node, not {kind}")).hint(hint))
+            Err(Problem::new(format!("a filter must return true, false or a reason for each node, not {kind}"))
+                .hint(hint))
         }
     };
     items.iter().map(one).collect()
@@ -186,7 +187,7 @@ pub(super) fn scores(answer: &Dynamic, nodes: &[SeenNode]) -> Result<Vec<i64>, P
             .hint(hint)),
             Err(_) => {
                 let kind = readable_type(item.type_name());
-                Err(Problem::new(format!("a score is a number for each node, not {kind}")).hint(hint))
+                Err(Problem::new(format!("the score of each node must be a number, not {kind}")).hint(hint))
             }
         }
     };

@@ -155,7 +155,9 @@ impl Run {
                 "this controller has no cache of {plural}, only of {}",
                 known.join(", ")
             ))
-            .hint(format!("add it: reads: [\"{plural}\"]; or ask the API server: api.get(…)"))
+            .hint(format!(
+                "add the kind to the controller with reads: [\"{plural}\"], or ask the API server with api.get(…)"
+            ))
             .into());
         };
         let objects: Arc<[Arc<Object>]> = look(store).into();
@@ -175,7 +177,10 @@ impl Run {
                 self.cursor -= 1;
                 let text = format!("one reconcile has made {} requests", with_commas(MAX_REQUESTS as u64));
                 return Err(Problem::new(text)
-                    .hint("a loop may never end; otherwise do the rest later: return requeue_after(\"1s\")")
+                    .hint(
+                        "check for a loop that never ends, or do the rest of the work later: return \
+                         requeue_after(\"1s\")",
+                    )
                     .fatal());
             }
             None => {

@@ -143,13 +143,13 @@ fn errors_stop_the_script_and_are_told_with_line_and_hint() {
         "{outside}"
     );
     let endless = error_of(&with("", "let n = 0; loop { n += 1; }", rest));
-    assert!(endless.contains("one run has used up its 10,000,000 operations"), "{endless}");
+    assert!(endless.contains("one call of this function has used up its 10,000,000 operations"), "{endless}");
     let at_once = error_of(&with("", "return requeue_after(\"0s\");", rest));
-    assert!(at_once.contains("would be reconciled forever"), "{at_once}");
+    assert!(at_once.contains("would reconcile it forever"), "{at_once}");
     let no_cache = error_of(&with("", "cache.get(\"pods\", key);", rest));
     assert!(no_cache.contains("no cache of pods") && no_cache.contains("reads: [\"pods\"]"), "{no_cache}");
     let captured = error_of(&format!("let n = 0;\n{}", with("", "n += 1;", rest)));
-    assert!(captured.contains("a variable from outside") && captured.contains("this.count"), "{captured}");
+    assert!(captured.contains("a variable that is defined outside") && captured.contains("this.count"), "{captured}");
     let cluster = error_of(&with("", "c.pods();", rest));
     assert!(cluster.contains("uses the cluster"), "{cluster}");
     let nothing = error_of("cluster();\ncontroller(\"x\", #{ watch: \"pods\" });");

@@ -29,7 +29,7 @@ const DEFINE_FIRST: &str = "a custom kind must be defined before controller(…)
 /// A kind by any of its names.
 pub fn kind(value: &Dynamic, known: &Kinds) -> Fallible<Kind> {
     let Ok(name) = value.clone().into_immutable_string() else {
-        return Err(wrong("kind", "text such as \"pods\"", value).into());
+        return Err(wrong("kind", "a string such as \"pods\"", value).into());
     };
     kind_of(&name, &known.cached).or_else(|_| kind_of(&name, &known.defined)).map_err(|text| {
         let hint = if text.ends_with('\n') { DEFINE_FIRST } else { "" };
@@ -88,7 +88,7 @@ pub fn labels(value: &Dynamic) -> Fallible<Selector> {
         Some(map) => map.iter().map(|(label, value)| format!("{label}={value}")).collect::<Vec<_>>().join(","),
         None => match value.clone().into_immutable_string() {
             Ok(text) => text.to_string(),
-            Err(_) => return Err(wrong("labels", "text such as \"app=web\" or a map", value).into()),
+            Err(_) => return Err(wrong("labels", "a string such as \"app=web\" or a map", value).into()),
         },
     };
     text.parse().map_err(|error| Problem::new(format!("the selector \"{text}\" cannot be read: {error}")).into())
@@ -107,7 +107,9 @@ pub fn which(value: Option<&Dynamic>) -> Fallible<(String, ListOptions)> {
     let (mut namespace, mut options) = (String::new(), ListOptions::default());
     for (name, value) in map.iter() {
         match name.as_str() {
-            "namespace" if value.is_array() || value.is_map() => return Err(wrong("namespace", "text", value).into()),
+            "namespace" if value.is_array() || value.is_map() => {
+                return Err(wrong("namespace", "a string", value).into());
+            }
             "namespace" => namespace = all(value.to_string()),
             "labels" => options.labels = Some(labels(value)?),
             "fields" => {
@@ -162,7 +164,10 @@ pub fn patch(kind: Kind, key: Key, patch: &Dynamic, options: Option<&Dynamic>) -
                 ("subresource", "scale") => subresource = Subresource::Scale,
                 (other, value) => {
                     return Err(Problem::new(format!("a patch has no option `{other}: \"{value}\"`"))
-                        .hint("`type` is \"merge\", \"strategic\" or \"json\", `subresource` \"status\" or \"scale\"")
+                        .hint(
+                            "`type` can be \"merge\", \"strategic\" or \"json\", and `subresource` can be \"status\" \
+                             or \"scale\"",
+                        )
                         .into());
                 }
             }

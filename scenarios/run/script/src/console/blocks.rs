@@ -55,7 +55,7 @@ impl Stage {
         let block = commands().find(|(_, command)| command.line == line).map(|(_, command)| command.block);
         let own: Vec<(usize, &Command)> = commands().filter(|(_, command)| Some(command.block) == block).collect();
         let (Some(page), Some((number, first)), Some((_, last))) = (&page, own.first(), own.last()) else {
-            self.say(Kind::Failed, &format!("error: the page has no command in line {line}; perhaps it has changed"));
+            self.say(Kind::Failed, &format!("error: the lesson has no command in line {line}; perhaps it has changed"));
             return false;
         };
         self.give_terminal();

@@ -29,23 +29,23 @@ pub(super) enum Own {
 
 /// Each with its usage, whose first word is its name, and what it does; in the order of `help`.
 const COMMANDS: [(Own, &str, &str); 18] = [
-    (Own::Pause, "pause", "time stands still between commands"),
-    (Own::Play, "play [SPEED]", "time runs, such as `play 10x`"),
-    (Own::Jump, "jump TIME", "time passes at once: `jump 5m`"),
-    (Own::Why, "why [KIND/NAME [STATE]]", "what led to an object's state; alone: what is wrong"),
-    (Own::Faults, "faults", "how to break things: `crash etcd-0`"),
-    (Own::Undo, "undo", "takes the last command back"),
-    (Own::Reset, "reset", "takes all commands back"),
-    (Own::Next, "next", "the page's next block, or its next exercise"),
+    (Own::Pause, "pause", "stops the clock between commands"),
+    (Own::Play, "play [SPEED]", "lets the clock run, as in `play 10x`"),
+    (Own::Jump, "jump TIME", "skips ahead in time, as in `jump 5m`"),
+    (Own::Why, "why [KIND/NAME [STATE]]", "explains an object's state, or says what is wrong"),
+    (Own::Faults, "faults", "shows how to break things, as in `crash etcd-0`"),
+    (Own::Undo, "undo", "undoes the last command"),
+    (Own::Reset, "reset", "undoes all commands"),
+    (Own::Next, "next", "goes to the lesson's next block or exercise"),
     (Own::Exercise, "exercise [N]", "lists the exercises, or begins one"),
-    (Own::Task, "task", "the task of the exercise"),
-    (Own::Hint, "hint", "its next hint"),
-    (Own::Check, "check", "whether it is solved"),
-    (Own::Solution, "solution", "its solution"),
-    (Own::Save, "save FILE.md", "what was typed, as a page"),
-    (Own::Status, "status", "time, seed, faults and fingerprint"),
+    (Own::Task, "task", "shows the task of the exercise"),
+    (Own::Hint, "hint", "shows the next hint"),
+    (Own::Check, "check", "checks whether the exercise is solved"),
+    (Own::Solution, "solution", "shows the solution"),
+    (Own::Save, "save FILE.md", "saves what you typed as a lesson"),
+    (Own::Status, "status", "shows the time, seed, faults and fingerprint"),
     (Own::Clear, "clear", "empties the screen"),
-    (Own::Help, "help", "this list"),
+    (Own::Help, "help", "shows this list"),
     (Own::Exit, "exit", "leaves a node, a container, or the terminal"),
 ];
 
@@ -134,14 +134,15 @@ pub(super) fn usage(own: Own) -> String {
 
 pub(super) fn help() -> String {
     let rows: String = COMMANDS.iter().map(|(_, usage, what)| format!("  {usage:<24} {what}\n")).collect();
-    format!("This is a bash with kubectl, etcdctl, ssh, vi and the usual tools. Besides:\n{rows}")
+    format!("This is a bash with kubectl, etcdctl, ssh, vi and the usual tools. It also has these commands:\n{rows}")
 }
 
 pub(super) fn faults() -> String {
     let own = functions::all().filter(|it| it.group == Group::Faults && function_names().any(|name| name == it.name));
     let rows: String = own.filter_map(usage_of).map(|usage| format!("  {usage}\n")).collect();
     format!(
-        "{rows}Tab completes processes and nodes. Any function of scripts works as a call: cut(\"etcd-0\", \"etcd-1\")"
+        "{rows}Tab completes the names of processes and nodes. You can also call any script function: cut(\"etcd-0\", \
+         \"etcd-1\")"
     )
 }
 

@@ -35,7 +35,7 @@ impl Console {
             (Own::Why, _) => self.why(words),
             (Own::Undo, []) => self.undo(),
             (Own::Reset, []) => {
-                self.restart(Record { inputs: Vec::new(), ..self.record }, "The cluster is as at the start.")
+                self.restart(Record { inputs: Vec::new(), ..self.record }, "The cluster is back in its initial state.")
             }
             (Own::Save, [file]) => {
                 let file = if file.ends_with(".md") { (*file).to_owned() } else { format!("{file}.md") };
@@ -44,7 +44,7 @@ impl Console {
             (Own::Next, []) => match (self.record.start, self.stage.next_block()) {
                 (Start::Exercise(number), _) => self.begin_exercise(number + 1),
                 (_, Some(line)) => self.input(Input::Block { line, text: None }),
-                (_, None) => say("There is no further block."),
+                (_, None) => say("There are no more blocks."),
             },
             (Own::Exercise, []) => say(&self.exercises()),
             (Own::Exercise, [number]) if let Ok(number) = number.parse() => self.begin_exercise(number),

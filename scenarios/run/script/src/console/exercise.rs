@@ -29,7 +29,8 @@ impl Console {
 
     pub(super) fn task(&self) -> Lines {
         let (Some(exercise), Some(text)) = (self.exercise(), self.task_text()) else { return Vec::new() };
-        let commands = "`check` says whether it is solved. There are also `hint`, `why`, `reset` and `solution`.";
+        let commands =
+            "Type `check` to see whether you have solved it. You can also type `hint`, `why`, `reset` and `solution`.";
         [lines(Kind::Mark, &exercise.title), lines(Kind::Note, &text), lines(Kind::Simulator, commands)].concat()
     }
 
@@ -61,8 +62,8 @@ impl Console {
                 self.hints += 1;
                 Reply::of(Kind::Note, &format!("Hint {} of {}: {hint}", self.hints, task.hints.len()))
             }
-            Own::Hint => Reply::of(Kind::Simulator, "There is no further hint; `solution` shows all."),
-            Own::Solution if task.solution.is_empty() => Reply::of(Kind::Note, "The page has no solution."),
+            Own::Hint => Reply::of(Kind::Simulator, "There are no more hints; `solution` shows the answer."),
+            Own::Solution if task.solution.is_empty() => Reply::of(Kind::Note, "The lesson has no solution."),
             Own::Solution => Reply::of(Kind::Note, &task.solution),
             _ => Reply::of(Kind::Note, &task.text),
         }

@@ -104,11 +104,10 @@ impl OpenError {
     #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
-            OpenError::NoCluster => {
-                Diagnostic::new("the script makes no cluster").with_hint("begin it with cluster(#{ nodes: 3 });")
-            }
+            OpenError::NoCluster => Diagnostic::new("the script does not create a cluster")
+                .with_hint("begin it with cluster(#{ nodes: 3 });"),
             OpenError::NoExercise { wanted, count } => {
-                Diagnostic::new(format!("there is no exercise {wanted}; the page has {count}"))
+                Diagnostic::new(format!("there is no exercise {wanted}; the lesson has {count}"))
             }
             OpenError::Setup(why) => Diagnostic::new(format!("the set-up of the exercise has failed: {why}")),
             OpenError::Crash(crash) => Diagnostic::new(crash).with_hint(panics::HELP),

@@ -52,7 +52,9 @@ pub enum Input {
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LinkError {
-    #[error("the link has no part `{MARK}`: it names no session, or one of a newer version of wavetank")]
+    #[error(
+        "the link does not contain `{MARK}`: it is not a link to a session, or a newer version of wavetank made it"
+    )]
     Missing,
     #[error("the link is damaged or too long; perhaps only a part of it was copied")]
     Damaged,

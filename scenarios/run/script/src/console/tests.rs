@@ -225,8 +225,8 @@ fn words_are_completed_from_the_cluster() {
 #[test]
 fn why_alone_names_what_does_not_run_and_the_reason_of_the_first_troubled_object() {
     let (mut console, _) = open("a.md", EMPTY_PAGE, Start::End);
-    assert!(console.typed("why").starts_with("All processes run"));
+    assert!(console.typed("why").starts_with("All processes are running"));
     let shown = console.typed("ssh kind-worker systemctl stop containerd\njump 45s\nwhy");
-    assert!(shown.contains("containerd of kind-worker does not run.\n"), "{shown}");
+    assert!(shown.contains("containerd on kind-worker does not run.\n"), "{shown}");
     assert!(shown.contains("node/kind-worker is not ready: container runtime is down\n"), "{shown}");
 }

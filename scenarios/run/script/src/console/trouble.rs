@@ -12,14 +12,17 @@ pub(super) fn of(session: &Session) -> (Vec<String>, Vec<String>) {
     let down = world.process_list().filter(|process| !world.is_running(*process));
     let mut lines: Vec<String> = down.map(|process| format!("{} does not run.", process.name(world.setup()))).collect();
     let without_runtime = world.kubelets().iter().zip(&world.setup().nodes).filter(|(it, _)| !it.runtime_runs());
-    lines.extend(without_runtime.map(|(_, node)| format!("containerd of {} does not run.", node.name)));
+    lines.extend(without_runtime.map(|(_, node)| format!("containerd on {} does not run.", node.name)));
     let [nodes, pods, deployments] = [Kind::Node, Kind::Pod, Kind::Deployment].map(|kind| world.objects(kind));
     let mut pods: Vec<_> = pods.iter().collect();
     // Trouble in the cluster's own pods is more often the cause.
     pods.sort_by_key(|pod| &*pod.meta().namespace != "kube-system");
     let Some(object) = nodes.iter().chain(pods).chain(&deployments).find(|object| is_troubled(object)) else {
         if lines.is_empty() {
-            lines.push("All processes run, and all nodes and pods are ready. Ask about one: why pod/NAME".to_owned());
+            lines.push(
+                "All processes are running, and all nodes and pods are ready. To ask about one pod, type: why pod/NAME"
+                    .to_owned(),
+            );
         }
         return (lines, Vec::new());
     };

@@ -279,7 +279,7 @@ impl Terminal {
         }
         if host.session()?.is_closed(self.at) {
             self.at = host.session()?.open_terminal(None).unwrap_or(self.at);
-            host.say(Kind::Simulator, "wavetank: the shell has ended, and another one has begun")?;
+            host.say(Kind::Simulator, "wavetank: the shell has exited, so a new one was started")?;
         }
         if host.session()?.awaited(self.at) == Some(Awaited::Input) {
             self.question += &host.session()?.take_unfinished_line(self.at);

@@ -34,7 +34,7 @@ impl Written {
     /// Begins with the lines of the source before `next_line`.
     pub fn new(script: &Script, page: Option<&Page>, record: &Record, next_line: usize) -> Written {
         let Some(page) = page else {
-            let seed = record.seed.map(|seed| format!("Run this page with `--seed {seed}`.\n\n")).unwrap_or_default();
+            let seed = record.seed.map(|seed| format!("Run this lesson with `--seed {seed}`.\n\n")).unwrap_or_default();
             return Written { head: format!("{seed}{}", directive(&script.text)), parts: Vec::new() };
         };
         let mut head = record.seed.map(|seed| format!("<!-- wavetank: seed: {seed} -->\n")).unwrap_or_default();

@@ -47,7 +47,7 @@ pub(super) fn read(folder: &Folder, text: &str) -> Result<Scenario, Unreadable> 
     let parts: Vec<_> =
         parts.chain([(&details["finish"], "Finish".to_owned())]).filter(|(part, _)| part.is_object()).collect();
     if parts.is_empty() || parts.len() > MAX_PARTS {
-        let why = format!("a scenario has from 1 to {MAX_PARTS} of `intro`, `steps` and `finish` below `details`");
+        let why = format!("`details` must have from 1 to {MAX_PARTS} parts in `intro`, `steps` and `finish` together");
         return Err(Unreadable::Index(1, why));
     }
     let backend = all["backend"]["imageid"].as_str().unwrap_or_default();
@@ -76,7 +76,7 @@ impl Index<'_> {
     fn directive(&self, key: &str, value: &str, reason: &str) -> Result<(usize, String), Unreadable> {
         let line = self.line_of(reason);
         match value.contains("-->") || value.contains(char::is_control) {
-            true => Err(Unreadable::Index(line, format!("{value:?} has `-->` or a control character"))),
+            true => Err(Unreadable::Index(line, format!("{value:?} must not contain `-->` or a control character"))),
             false => Ok((line, format!("{key}: {value}"))),
         }
     }

@@ -81,7 +81,7 @@ fn account(call: &Call<'_>) -> Fallible<Dynamic> {
     if from > to || to > account.end {
         let [from, to, now] = [from, to, account.end].map(duration::text);
         let problem = Problem::new(format!("the run has no period from {from} to {to}: it is {now} now"));
-        return Err(problem.hint("both times count from the start of the script").into());
+        return Err(problem.hint("both times are measured from the start of the script").into());
     }
 
     let last = if to == account.end || to == from { to } else { to - 1 };

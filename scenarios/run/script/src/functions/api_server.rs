@@ -71,7 +71,7 @@ const CERTIFICATES_EXPIRE: Function = Function {
         let after = call.duration(0)?;
         super::faults::act(call, |session| {
             if after > CERTIFICATE_LIFETIME.as_nanos() {
-                return Err("certificates hold for a year, 8760h, at most".to_owned());
+                return Err("certificates are valid for at most one year, 8760h".to_owned());
             }
             session.world_mut().expire_certificates(Duration::from_nanos(after));
             Ok(format!("the certificates of the control plane expire in {}", duration::text(after)))

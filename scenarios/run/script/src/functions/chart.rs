@@ -129,7 +129,7 @@ fn draw(call: &Call<'_>, request: &FigureRequest, runs: Option<&Dynamic>) -> Fal
 
 fn forks(call: &Call<'_>, runs: &Dynamic) -> Fallible<Vec<usize>> {
     let list = runs.clone().try_cast::<Array>().filter(|list| !list.is_empty());
-    let list = list.ok_or_else(|| call.wrong("`runs`", "a list of what `fork` has returned", runs))?;
+    let list = list.ok_or_else(|| call.wrong("`runs`", "a list of copies that `fork` has returned", runs))?;
     list.iter().map(|run| futures::place(call, run)).collect()
 }
 

@@ -85,5 +85,5 @@ fn setting(call: &Call<'_>) -> Fallible<Dynamic> {
         return Ok(default.clone());
     };
     let value = settings::value(&name, given, default)?;
-    Ok(value.ok_or_else(|| call.wrong("default", "a number, text or a boolean", default))?)
+    Ok(value.ok_or_else(|| call.wrong("default", "a number, a string or a boolean", default))?)
 }

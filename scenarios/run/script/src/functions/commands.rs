@@ -186,7 +186,7 @@ pub(super) fn stop(call: &Call<'_>) -> Fallible<Dynamic> {
         return Err(Problem::new("a fault has no `stop`").hint("end it with fault.end()").into());
     }
     let Some(handle) = call.arg(0)?.clone().try_cast::<Handle>() else {
-        return Err(call.wrong("process", "what start(…), load(…) or traffic(…) returned", call.arg(0)?).into());
+        return Err(call.wrong("process", "the result of start(…), load(…) or traffic(…)", call.arg(0)?).into());
     };
     if poll(call, handle.0)?.is_none() {
         interrupt(call, handle.0)?;

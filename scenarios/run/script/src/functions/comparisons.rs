@@ -118,7 +118,7 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     let target = call.arg(0)?.clone().into_string().ok();
     if target.is_none() && call.args.len() > 2 {
-        let problem = Problem::new("`expect_match` is given a value, which waiting cannot change");
+        let problem = Problem::new("`expect_match` was given a fixed value, which waiting cannot change");
         return Err(problem.hint("name the object instead, such as \"deployment/web\"").into());
     }
 

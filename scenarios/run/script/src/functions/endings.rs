@@ -71,7 +71,7 @@ fn end(call: &Call<'_>) -> Fallible<Dynamic> {
         return stop(call);
     }
     let Some(handle) = given.clone().try_cast::<FaultHandle>() else {
-        let problem = call.wrong("value", "what a fault, load(…) or traffic(…) returned", given);
+        let problem = call.wrong("value", "the result of a fault function, load(…) or traffic(…)", given);
         return Err(problem.hint("keep the result: let fault = crash(\"etcd-0\"); … fault.end();").into());
     };
     let mut host = borrow(call.host);

@@ -350,8 +350,9 @@ fn packet_loss(call: &Call<'_>) -> Fallible<Dynamic> {
     let share = call.arg(2)?;
     let loss = share.as_float().ok().or_else(|| share.as_int().ok().map(|number| number as f64));
     let Some(loss) = loss.filter(|loss| (0.0..1.0).contains(loss)) else {
-        let problem =
-            Problem::new(format!("the share of `packet_loss` must be a number from 0 to less than 1, not {share}"));
+        let problem = Problem::new(format!(
+            "the share of `packet_loss` must be a number of at least 0 and less than 1, not {share}"
+        ));
         return Err(problem.hint("to lose everything, use partition(…)").into());
     };
     let trouble = Trouble { loss, delay: Duration::ZERO };
@@ -436,7 +437,7 @@ fn watch_drop(call: &Call<'_>) -> Fallible<Dynamic> {
         "expire" => true,
         _ => {
             let hint = "write \"break\" or \"expire\"";
-            return Err(Problem::new(format!("`watch_drop` has no way `{how}` to end a watch")).hint(hint).into());
+            return Err(Problem::new(format!("`watch_drop` cannot end a watch with `{how}`")).hint(hint).into());
         }
     };
     begin(call, |session| {
@@ -463,7 +464,7 @@ pub(super) fn act(call: &Call<'_>, does: impl FnOnce(&mut Session) -> Result<Str
 /// One name, or a list of names.
 pub(super) fn names(call: &Call<'_>, index: usize) -> Fallible<Vec<ImmutableString>> {
     let arg = call.arg(index)?;
-    let wrong = |found: &Dynamic| call.wrong("name", "text such as \"etcd-0\", or a list of such", found);
+    let wrong = |found: &Dynamic| call.wrong("name", "a string such as \"etcd-0\", or a list of such strings", found);
     let read = |item: &Dynamic| match item.read_lock::<Object>().filter(|object| object.json()["kind"] == "Pod") {
         Some(pod) => Ok(format!("pod/{} -n {}", pod.name(), pod.namespace()).trim_end_matches(" -n default").into()),
         None => item.clone().into_immutable_string().map_err(|_| wrong(item)),

@@ -87,10 +87,10 @@ fn fork(call: &Call<'_>) -> Fallible<Dynamic> {
 /// The place of a fork in the host's list.
 pub(super) fn place(call: &Call<'_>, arg: &Dynamic) -> Fallible<usize> {
     let found = arg.read_lock::<Future>().map(|future| *future);
-    let found = found.ok_or_else(|| call.wrong("copy", "what `fork` has returned", arg))?;
+    let found = found.ok_or_else(|| call.wrong("copy", "a copy that `fork` has returned", arg))?;
     match borrow(call.host).asides.get(found.0) {
         Some(aside) if !aside.is_active => Ok(found.0),
-        _ => Err(Problem::new("the functions concern this copy already")
+        _ => Err(Problem::new("this code already runs in that copy of the cluster")
             .hint("in a closure given to `other.run`, leave out `other`")
             .into()),
     }

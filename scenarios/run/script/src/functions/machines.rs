@@ -212,7 +212,10 @@ fn slow(call: &Call<'_>) -> Fallible<Dynamic> {
     let target = target(call, 2)?;
     let text = call.text(call.args.len() - 1, "speed")?;
     let Some(bytes) = spec::kubelet::speed(&text) else {
-        return Err(Problem::new(format!("a speed is text such as \"500 kB/s\" or \"5 MB/s\", not \"{text}\"")).into());
+        return Err(Problem::new(format!(
+            "a speed must be a string such as \"500 kB/s\" or \"5 MB/s\", not \"{text}\""
+        ))
+        .into());
     };
     begin(call, |session| Ok(session.registry_fault(target.as_deref(), Trouble::Slow(bytes))))
 }

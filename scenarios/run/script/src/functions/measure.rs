@@ -83,15 +83,13 @@ fn placement(call: &Call<'_>) -> Fallible<Dynamic> {
 fn state(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = one_line(&call.text(0, "name")?);
     if name.trim().is_empty() {
-        return Err(Problem::new("a measured figure needs a name")
-            .hint("write measure(\"downtime\", 3.5, \"s\")")
-            .into());
+        return Err(Problem::new("a metric needs a name").hint("write measure(\"downtime\", 3.5, \"s\")").into());
     }
     let given = call.arg(1)?;
     let (mut unit, better) = notes(call)?;
     if let Ok(text) = given.clone().into_immutable_string() {
         let length = duration::parse(&text).map_err(|problem| {
-            Problem::new(problem).hint("a measured figure is a number, a duration such as now(), true or false")
+            Problem::new(problem).hint("a metric must be a number, a duration such as now(), true or false")
         })?;
         unit = if unit.is_empty() { "s".to_owned() } else { unit };
         return record(call, name, Figure::Number(length as f64 / 1e9), unit, better);
@@ -103,7 +101,7 @@ fn state(call: &Call<'_>) -> Fallible<Dynamic> {
         (.., Ok(number)) if number.is_finite() => Figure::Number(number + 0.0),
         (.., Ok(number)) => {
             let problem = Problem::new(format!("`{name}` is {number}, which cannot be compared with other runs"));
-            return Err(problem.hint("check for a division by zero, or leave the figure out of this run").into());
+            return Err(problem.hint("check for a division by zero, or leave the metric out of this run").into());
         }
         _ => return Err(call.wrong("value", "a number, a duration, true or false", given).into()),
     };

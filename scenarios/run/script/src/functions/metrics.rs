@@ -66,12 +66,12 @@ fn metrics(call: &Call<'_>) -> Fallible<Dynamic> {
         }
         ("apiserver", None) => {
             return Err(Problem::new("`metrics(\"apiserver\")` needs a window")
-                .hint("how long to look back: metrics(\"apiserver\", \"1m\")")
+                .hint("say how far to look back: metrics(\"apiserver\", \"1m\")")
                 .into());
         }
         _ => {
             let problem = Problem::new(format!("there are no metrics of `{of}` here"));
-            return Err(problem.hint("there are metrics(\"etcd\") and metrics(\"apiserver\", \"1m\")").into());
+            return Err(problem.hint("use metrics(\"etcd\") or metrics(\"apiserver\", \"1m\")").into());
         }
     }
     let members: Vec<(u8, String)> =

@@ -108,13 +108,13 @@ fn during(call: &Call<'_>) -> Fallible<Dynamic> {
     let (from, to) = (call.duration(0)?, call.duration(1)?);
     if from < now {
         let text = format!("`during` starts at {}, but it is already {}", duration::text(from), duration::text(now));
-        let hint = "times count from the start of the script; to start now: during(\"2m\", || …)";
+        let hint = "times are measured from the start of the script; to start now: during(\"2m\", || …)";
         return Err(Problem::new(text).hint(hint).into());
     }
     if to <= from {
         let text = format!("`during` ends at {}, before it starts at {}", duration::text(to), duration::text(from));
         let hint = format!(
-            "both count from the start of the script; for {} from then on, end at \"{}\"",
+            "both times are measured from the start of the script; for a fault that lasts {}, end at \"{}\"",
             duration::text(to),
             duration::text(from.saturating_add(to))
         );

@@ -113,13 +113,13 @@ fn fail_requests(call: &Call<'_>) -> Fallible<Dynamic> {
     let (targets, given) = (super::faults::names(call, 0)?, call.arg(1)?);
     let share = given.as_float().ok().or_else(|| given.as_int().ok().map(|number| number as f64));
     let Some(share) = share.filter(|share| *share > 0.0 && *share <= 1.0) else {
-        return Err(Problem::new(format!("the share of `fail_requests` is above 0 and at most 1, not {given}"))
+        return Err(Problem::new(format!("the share of `fail_requests` must be above 0 and at most 1, not {given}"))
             .hint("a tenth is 0.1")
             .into());
     };
     let status = call.args.get(2).map_or(Some(500), |status| u16::try_from(status.as_int().ok()?).ok());
     let Some(status) = status.filter(|status| (400..600).contains(status)) else {
-        return Err(Problem::new("the status of `fail_requests` is a number from 400 to 599").into());
+        return Err(Problem::new("the status of `fail_requests` must be a number from 400 to 599").into());
     };
     begin(call, |session| {
         let lines: Result<Vec<String>, _> = targets.iter().map(|it| session.fail_requests(it, share, status)).collect();
@@ -162,7 +162,7 @@ fn pods(call: &Call<'_>) -> Fallible<Vec<Pods>> {
             return uid.map(|uid| vec![Pods::One(uid)]).ok_or_else(|| call.wrong("pod", "a pod", value).into());
         }
         let text = value.clone().into_immutable_string();
-        let text = text.map_err(|_| call.wrong("pod", "a name, a workload, labels, or what pods() returns", value))?;
+        let text = text.map_err(|_| call.wrong("pod", "a name, a workload, labels, or the result of pods()", value))?;
         let mut host = borrow(call.host);
         let session = host.session()?;
         let explain = |error: PodTargetError| Problem::with_lines(&error.to_string());

@@ -118,7 +118,10 @@ fn hold_watches(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn restart_stale(call: &Call<'_>) -> Fallible<Dynamic> {
     let (name, given) = (call.text(0, "controller")?, call.arg(1)?);
-    let revision = given.to_string().parse().map_err(|_| call.wrong("resource_version", "that of an object", given))?;
+    let revision = given
+        .to_string()
+        .parse()
+        .map_err(|_| call.wrong("resource_version", "the resourceVersion of an object", given))?;
     begin(call, |session| session.restart_stale(&name, revision).map_err(|error| error.to_string()))
 }
 

@@ -130,7 +130,7 @@ fn input(call: &Call<'_>) -> Fallible<Dynamic> {
     let packed = call.args.len() > 2 && to_json(call.arg(2)?)?["base64"] == true;
     let data = match data {
         Some(text) if packed => {
-            let wrong = |error| Problem::new(format!("the text of `input` is no Base64: {error}"));
+            let wrong = |error| Problem::new(format!("the text of `input` is not valid Base64: {error}"));
             Some(BASE64_STANDARD.decode(text.as_str()).map_err(wrong)?)
         }
         text => text.map(|text| text.as_bytes().to_vec()),

@@ -126,7 +126,7 @@ fn future(call: &Call<'_>, now: Nanos) -> Fallible<Nanos> {
     if time < now {
         let name = call.function.name;
         let text = format!("`{name}` is given {}, but it is already {}", duration::text(time), duration::text(now));
-        let hint = "times count from the start of the script; to let a length of time pass, use run_for(…)";
+        let hint = "times are measured from the start of the script; to wait for a duration, use run_for(…)";
         return Err(Problem::new(text).hint(hint).into());
     }
     Ok(time)

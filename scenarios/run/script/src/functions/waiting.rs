@@ -129,7 +129,7 @@ fn check_possible(call: &Call<'_>, target: &Target, state: &State) -> Fallible<(
     let Some((_, known)) = CONDITIONS.iter().find(|(name, _)| *name == kind).filter(|_| !has_own_controllers) else {
         return match *state == State::RolledOut && !rolls_out {
             true => Err(Problem::new(format!("a {kind} has no rollout"))
-                .hint("Deployments, StatefulSets and DaemonSets do")
+                .hint("only Deployments, StatefulSets and DaemonSets have rollouts")
                 .into()),
             false => Ok(()),
         };

@@ -26,9 +26,9 @@ pub(crate) fn check(context: &NativeCallContext<'_>, host: &Shared, name: &str) 
         return Ok(());
     }
     let (count, now) = (with_commas(count.into()), duration::text(now));
-    let hint = "let time pass until it holds: expect_within(\"30s\", || …, \"…\") or wait(\"pods\", \"Ready\"); \
-        or put run_for(\"1s\") into the loop";
+    let hint = "let time pass until the condition is true: expect_within(\"30s\", || …, \"…\") or wait(\"pods\", \
+                \"Ready\"); or put run_for(\"1s\") into the loop";
     let message =
-        format!("virtual time stands still in this loop: `{name}` has returned the same {count} times at {now}");
+        format!("virtual time stands still in this loop: `{name}` has returned the same value {count} times at {now}");
     Err(Problem::new(message).hint(hint).fatal())
 }

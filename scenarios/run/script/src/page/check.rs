@@ -67,7 +67,7 @@ fn run(copy: &mut Session, at: TerminalId, check: &Check, folder: &Folder) -> Ve
             let last = stderr.lines().chain(stdout.lines()).rfind(|line| !line.trim().is_empty());
             Verdict::Fails(last.unwrap_or_default().trim().to_owned())
         }
-        (None, _) => Verdict::Fails("the check does not end".to_owned()),
+        (None, _) => Verdict::Fails("the check does not finish".to_owned()),
     }
 }
 

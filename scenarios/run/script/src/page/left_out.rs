@@ -34,11 +34,13 @@ impl LeftOut {
 impl Display for LeftOut {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
-            LeftOut::ByAuthor(reason) if reason.is_empty() => f.write_str("the page says so"),
+            LeftOut::ByAuthor(reason) if reason.is_empty() => f.write_str("the lesson says so"),
             LeftOut::ByAuthor(reason) => f.write_str(reason),
             LeftOut::PrintedAbove => f.write_str(PRINTED_ABOVE),
             LeftOut::Shortcode => f.write_str("the site has no value for a shortcode in it"),
-            LeftOut::NoValue(placeholder) => write!(f, "nothing printed so far fits `{placeholder}`"),
+            LeftOut::NoValue(placeholder) => {
+                write!(f, "nothing in the output so far gives a value for `{placeholder}`")
+            }
             LeftOut::NoShell => f.write_str("no shell in a container is open"),
             LeftOut::NotSimulated(Some(program)) => write!(f, "`{program}` is not simulated"),
             LeftOut::NotSimulated(None) => f.write_str("a part of the command is not simulated"),

@@ -227,7 +227,7 @@ fn wrong_settings_are_named() {
         ("api_clients(\"deployment/web\", #{})", "either `watch` or `list`"),
         ("api_clients(\"deployment/web\", #{ list: \"pods\", every: \"1ms\" })", "at least 200ms"),
         ("api_clients(\"deployment/web\", #{ watch: \"nodes\", own_node: true })", "selects pods"),
-        ("certificates_expire(\"9000h\")", "for a year"),
+        ("certificates_expire(\"9000h\")", "at most one year"),
     ] {
         let text = error_of(&format!("cluster(); kubectl(\"create deployment web --image=nginx:1.25\"); {call};"));
         assert!(text.contains(part), "{call}: {text}");

@@ -305,7 +305,7 @@ error: unknown function `scale`
   ╭─ x.rhai:3:1
 3 │ scale(\"deployment web --replicas=2\");
   │ ^^^^^
-  ╰─ help: `scale` is a verb of kubectl: kubectl(\"scale …\")
+  ╰─ help: `scale` is a kubectl command: kubectl(\"scale …\")
 ";
     let run = plain("let c = cluster();\nc.run_fro(\"15s\");\nscale(\"deployment web --replicas=2\");");
     assert_eq!(report(&run), expected);
@@ -356,9 +356,9 @@ fn errors_are_answered_in_plain_words() {
         (
             "cluster();\nrun_for(\"2s\");\nat(\"1s\", || 1);",
             "`at` is given 1s, but it is already 2s",
-            "count from the start",
+            "measured from the start",
         ),
-        ("cluster();\nat(\"3s\", now());", "the action given to `at` must be a closure, not text", "two bars"),
+        ("cluster();\nat(\"3s\", now());", "the action given to `at` must be a closure, not string", "two bars"),
         ("cluster();\nexpect(|| true, \"x\");", "must be true or false, not closure", "expect_within("),
         ("cluster();\nexpect_within(\"1s\", true, \"x\");", "is evaluated before the call", "two bars"),
         ("cluster();\nexpect_within(\"1s\", || 5, \"x\");", "must return true or false, not integer", "comparison"),
@@ -371,7 +371,7 @@ fn errors_are_answered_in_plain_words() {
         ("let x = sin(0.5);", "`sin` is not available", "differs between machines"),
         ("sleep(5);", "scripts do not sleep", "run_for(\"5s\")"),
         ("let x = [1, 2][5];", "there is no element 5: the array has 2", "index 0"),
-        ("let x = 3 - \"a\";", "`-` does not work between integer and text", "╰─"),
+        ("let x = 3 - \"a\";", "`-` does not work between integer and string", "╰─"),
         ("import \"../x\" as x;", "leaves the script's folder", "own folder"),
         ("import \"/etc/x\" as x;", "leaves the script's folder", "own folder"),
         ("import \"no/such\" as x;", "there is no module `no/such`", "no/such.rhai"),
@@ -380,7 +380,7 @@ fn errors_are_answered_in_plain_words() {
         ("throw \"no way\";", "uncaught error: no way", "╰─"),
         ("if true {", "`}` is missing", "x.rhai:1:10"),
         ("if true {\n  print(1);\n\n", "`}` is missing", "x.rhai:2:12"),
-        ("cluster();\nexpect(pods().len() = 1, \"x\");", "is missing", "to compare, write two of them: =="),
+        ("cluster();\nexpect(pods().len() = 1, \"x\");", "is missing", "to compare, write =="),
         ("let a = 1;\nif a = 1 { }", "it does not compare", "=="),
         ("run_for('5s');", "not a single character", "double quotes: \"5s\""),
         ("lets x = 1;", "unknown variable `lets`", "did you mean `let`?"),
@@ -471,7 +471,7 @@ error: `run_for` needs a duration, not the number 3
 3 │   run_for(3);
   │   ^^^^^^^
   ├─ in `broken`, called at x.rhai:3:8
-  ╰─ help: a duration is text with a unit: \"3s\" for seconds
+  ╰─ help: write a duration as a string with a unit: \"3s\" for seconds
 ";
     assert_eq!(report(&run("import \"lib/steps\" as steps;\ncluster();\nsteps::broken();")), expected);
     assert!(report(&run("import \"lib/ring\" as ring;")).contains("imports itself"));

@@ -513,8 +513,10 @@ fn wrong_settings_are_named() {
         |text: &str| error_of(&format!("cluster(#{{ nodes: 2 }});{WEB}traffic(\"service/web\", #{{ {text} }});"));
     assert!(error("from: \"run=clint\"").contains("`run=clint` names no pods"));
     assert!(error("from: \"pod/clint\"").contains("client"));
-    assert!(error("dns: #{ name: \"http://a\" }").contains("is a host name"));
+    assert!(error("dns: #{ name: \"http://a\" }").contains("must be a host name"));
     assert!(error_of("cluster(#{ network: #{ pod_addresses: 254 } });").contains("1 to 253"));
     assert!(error_of("cluster(#{ nodes: 3, network: #{ node_ranges: 2 } });").contains("starts with 3 nodes"));
-    assert!(error_of("cluster(#{ network: #{ spare_addresses: 5 } });").contains("use it with `subnet_addresses`"));
+    assert!(
+        error_of("cluster(#{ network: #{ spare_addresses: 5 } });").contains("only together with `subnet_addresses`")
+    );
 }

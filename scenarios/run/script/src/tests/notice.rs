@@ -88,7 +88,7 @@ fn a_webhook_that_is_refused_or_wrong_stops_the_script() {
     for (text, part) in [
         (
             "webhook(\"hk\", #{ failure_policy: \"ignore\", admit: |r| deny(\"no\") });",
-            "`failure_policy` is \"Fail\" or \"Ignore\"",
+            "`failure_policy` must be \"Fail\" or \"Ignore\"",
         ),
         ("webhook(\"h k\", #{ admit: |r| deny(\"no\") });", "the webhook `h k` is not installed: "),
         (

@@ -95,7 +95,7 @@ fn wrong_targets_and_handles_are_explained() {
         (r#"why("pods -l a=b")"#, "labels (-l) cannot select"),
         (r#"kill_container("pod/x -w")"#, "no flag -w"),
         (r#"crash("kubelet/workr-1")"#, "did you mean `worker-1`?"),
-        (r#"heal().end()"#, "must be what a fault"),
+        (r#"heal().end()"#, "must be the result of a fault"),
         (r#"crash("etcd-0").stop()"#, "fault.end()"),
         (r#"let f = crash("etcd-0"); always(|| { f.end(); true }, "x")"#, "`end` cannot be called in the condition"),
         (r#"let other = fork(); other.run(|| crash("etcd-0")).end()"#, "another copy"),

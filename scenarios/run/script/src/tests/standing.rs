@@ -56,7 +56,8 @@ fn what_the_script_does_not_wait_for_has_not_held() {
     );
     let results = results(&text);
     assert!(results[0].starts_with("✗ three (not in the 5s until the script ended)"), "{results:?}");
-    let hint = "✗ four (not in the 5s until the script ended; to wait for the rest, end it with run_for(\"55s\"))";
+    let hint = "✗ four (not in the 5s until the script ended; \
+                to wait for the remaining time, end the script with run_for(\"55s\"))";
     assert!(results[1].starts_with(hint), "{results:?}");
 }
 

@@ -145,7 +145,8 @@ impl Stated {
     fn set(&mut self, key: &str, text: &str) -> Result<(), PolicyError> {
         let read_duration =
             |key| duration::parse(text).map_err(|_| wrong(key, text, "write a duration such as \"30s\" or \"5m\""));
-        let no_need = || wrong("needs", text, "write a number from 1, a share such as \"50%\", or \"majority\"");
+        let no_need =
+            || wrong("needs", text, "write a number of at least 1, a percentage such as \"50%\", or \"majority\"");
         let read_boolean = |key| text.parse().map_err(|_| wrong(key, text, "write true or false"));
         match key {
             "importance" => self.importance = Some(one_of("importance", text, &Importance::ALL, Importance::name)?),

@@ -25,7 +25,7 @@ pub enum Cause {
     Unreadable(String),
     #[error("invalid TOML: {0}")]
     Syntax(String),
-    #[error("invalid TOML: {0}\nwrite a text with backslashes in single quotes, or a path with `/`")]
+    #[error("invalid TOML: {0}\nput a string that has backslashes in single quotes, or write a path with `/`")]
     Backslash(String),
     #[error("this wavetank reads `version = {VERSION}`, not {0}\na higher number needs a newer wavetank")]
     Version(String),

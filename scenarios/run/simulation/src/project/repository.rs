@@ -17,7 +17,7 @@ impl ProjectFile {
         let wrong = self.repository_values().iter().find(|value| !value.as_str().is_some_and(is_repository));
         let Some(wrong) = wrong else { return Ok(()) };
         let text =
-            format!("`{KEY}` is a URL such as \"https://github.com/OWNER/NAME\", or a list of them, not {wrong}");
+            format!("`{KEY}` must be a URL such as \"https://github.com/OWNER/NAME\", or a list of them, not {wrong}");
         Err(self.error(self.document.line(KEY), Cause::Value(text)))
     }
 

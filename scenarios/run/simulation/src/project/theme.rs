@@ -45,7 +45,11 @@ impl ProjectFile {
         for (key, weight) in [("font", Weight::Regular), ("bold_font", Weight::Bold)] {
             let Some(name) = self.theme_text(key) else { continue };
             let unreadable = |why: &dyn Display| self.theme_error(key, &format!("cannot read {name}: {why}"));
-            let hint = if name.contains('.') { "" } else { "\nthis key names a file; `font_family` takes a name" };
+            let hint = if name.contains('.') {
+                ""
+            } else {
+                "\nthis key takes the path of a font file; to give the name of a font, use `font_family`"
+            };
 
             let bytes = self.root.file(Path::new(name), MAX_FONT).map_err(|why| unreadable(&format!("{why}{hint}")))?;
             typeface.add_file(weight, bytes).map_err(|why| unreadable(&why))?;

@@ -45,7 +45,9 @@ pub fn drift(world: &World) -> Option<String> {
     let described = |((_, what), names): (_, Vec<String>)| line(names.into_iter(), |names| format!("{names}: {what}"));
     let mut listed: Vec<String> = changes.into_iter().take(LISTED).filter_map(described).collect();
     listed.extend((more > 0).then(|| format!("and {more} more")));
-    (!listed.is_empty()).then(|| format!("an untouched copy of the dump changes by itself: {}", listed.join("; ")))
+    (!listed.is_empty()).then(|| {
+        format!("the saved cluster changes in the simulation even when nothing is done to it: {}", listed.join("; "))
+    })
 }
 
 /// Jobs of a schedule come and go in any cluster, and so do their pods.

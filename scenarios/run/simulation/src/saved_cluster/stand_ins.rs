@@ -74,7 +74,9 @@ fn yielding(objects: &[Arc<Object>], descriptions: &Descriptions) -> Yielding {
 /// The line about the budgets that yield in a cluster with these objects.
 pub fn yielding_budgets(objects: &[Arc<Object>], descriptions: &Descriptions) -> Option<String> {
     super::unknowns::line(yielding(objects, descriptions).0.keys().map(ToString::to_string), |pods| {
-        format!("the operators of the pods {pods} let them leave a cordoned node: their data has a copy elsewhere")
+        format!(
+            "the operators of the pods {pods} let them leave a cordoned node, because their data has a copy elsewhere"
+        )
     })
 }
 

@@ -38,13 +38,19 @@ pub fn unknowns_with(saved: &Saved, objects: &[Arc<Object>]) -> Vec<String> {
             format!("the manifests lack {names}, so the pods that need them do not start")
         }));
         lines.extend(line(inferred(saved, "Secret").map(qualified), |names| {
-            format!("{names} exist from the start: a program of the manifests or an operator creates them")
+            format!(
+                "{names} exist from the start, because a program in the manifests or an operator is expected to create \
+                 them"
+            )
         }));
         return lines;
     }
     let manifest = |it: &Value| format!("{}/{}", text(&it["kind"]).to_lowercase(), text(&it["metadata"]["name"]));
     lines.extend(line(saved.manifests.iter().map(manifest), |names| {
-        format!("{names} have no uid, so they are manifests and not in the saved cluster; `apply -f` tries them")
+        format!(
+            "{names} have no uid, so they are treated as manifests and are not part of the saved cluster; use `apply \
+             -f` to try them"
+        )
     }));
     lines.extend([budgets(saved), volumes(saved), attach_limits(saved, objects)].into_iter().flatten());
     lines.extend([nodes(saved), node_autoscaler(saved)].into_iter().flatten());
@@ -55,7 +61,10 @@ pub fn unknowns_with(saved: &Saved, objects: &[Arc<Object>]) -> Vec<String> {
     let left_out =
         saved.undefined.iter().filter(|it| !wavetank_engine::autoscaler::karpenter::NodePool::is_manifest(it));
     lines.extend(line(left_out.map(|it| text(&it["kind"]).to_owned()), |kinds| {
-        format!("objects of {kinds} are left out, as the files lack their definition; their saved pods are tried")
+        format!(
+            "objects of {kinds} are left out, because the files do not have their CustomResourceDefinition; their \
+             saved pods are still simulated"
+        )
     }));
     lines
 }
@@ -64,15 +73,18 @@ pub fn unknowns_with(saved: &Saved, objects: &[Arc<Object>]) -> Vec<String> {
 pub fn unread(saved: &Saved) -> Vec<String> {
     let unreadable = saved.left_out.iter().filter(|it| it.is_unreadable()).map(|it| it.reason.as_str());
     let mut lines = Vec::from_iter(line(unreadable.map(place_of_error), |files| {
-        format!("the objects after an error are missing in {files}; `wavetank import` shows the errors")
+        format!("the objects that follow an error in {files} are missing; `wavetank import` shows the errors")
     }));
     if saved.left_out.iter().any(|it| it.is_unbuilt()) {
-        lines.push("kustomizations further down in the folder are not built; name the folder of an overlay".into());
+        lines.push("kustomizations in subfolders are not built; to build one, name the folder of its overlay".into());
     }
     lines.extend(saved.left_out.iter().filter(|it| it.what == inputs::render::NOTE).map(|it| it.reason.clone()));
     let copies = saved.left_out.iter().filter(|it| it.is_copy()).map(|it| format!("{} {}", it.count, it.what));
     lines.extend(line(copies, |copies| {
-        format!("copies are left out ({copies}): each has the uid and the selector of another workload, and no pods")
+        format!(
+            "duplicate workloads are left out ({copies}): each has the uid and the selector of another workload, and \
+             no pods"
+        )
     }));
     lines
 }
@@ -106,7 +118,10 @@ pub fn undefined_kinds(output: &str) -> Option<String> {
 }
 
 fn without_definition(kinds: String) -> String {
-    format!("manifests of {kinds} are left out: the files lack their definition; {}", save("crd"))
+    format!(
+        "manifests of {kinds} are left out, because the files do not have their CustomResourceDefinition; {}",
+        save("crd")
+    )
 }
 
 /// The file and line of an error: `dump/a.yaml:3`.
@@ -156,18 +171,22 @@ pub fn may_lack_budgets(saved: &Saved) -> bool {
 fn budgets(saved: &Saved) -> Option<String> {
     let remedy = if is_thorough(saved) { String::new() } else { format!("; {}", save("pdb")) };
     (!is_saved(saved, "PodDisruptionBudget"))
-        .then(|| format!("the files have no disruption budgets, so none blocks an eviction{remedy}"))
+        .then(|| format!("the files have no disruption budgets, so no budget blocks an eviction{remedy}"))
 }
 
 fn quotas(saved: &Saved) -> Option<String> {
-    (!is_saved(saved, "ResourceQuota") && !is_saved(saved, "LimitRange") && !is_thorough(saved))
-        .then(|| format!("the files have no quotas or limit ranges, so none refuses a pod; {}", save("quota,limits")))
+    (!is_saved(saved, "ResourceQuota") && !is_saved(saved, "LimitRange") && !is_thorough(saved)).then(|| {
+        format!(
+            "the files have no quotas or limit ranges, so no pod is refused for exceeding one; {}",
+            save("quota,limits")
+        )
+    })
 }
 
 fn webhooks(saved: &Saved) -> Option<String> {
     let left_out = saved.left_out.iter().filter(|it| it.what.ends_with("WebhookConfiguration"));
     line(left_out.map(|it| format!("{} {}", it.count, it.what)), |kinds| {
-        format!("webhooks without a ready pod in the files are left out, and refuse nothing ({kinds})")
+        format!("webhooks that have no ready pod in the files are left out, so they refuse nothing ({kinds})")
     })
 }
 
@@ -207,8 +226,8 @@ fn volumes(saved: &Saved) -> Option<String> {
     });
     line(claims, |claims| {
         format!(
-            "the volumes of the claims {claims} were not saved: one that a single node mounts stays in that node's \
-             zone, or on that node if its driver is a local one; others are reachable everywhere; {}",
+            "the volumes of the claims {claims} were not saved: a volume that only one node mounts is tied to that \
+             node's zone (or to the node, if its driver is local), and other volumes are reachable from every node; {}",
             save("pvc,pv,sc")
         )
     })
@@ -217,15 +236,19 @@ fn volumes(saved: &Saved) -> Option<String> {
 fn attach_limits(saved: &Saved, objects: &[Arc<Object>]) -> Option<String> {
     let volumes = objects.iter().filter_map(|object| object.as_resource::<PersistentVolume>());
     let disks = volumes.filter_map(|volume| Disk::of(&volume.api)).count();
-    (disks > FEW_DISKS && !is_saved(saved, "CSINode"))
-        .then(|| format!("the files have no attach limits, so a node takes any number of disks; {}", save("csinodes")))
+    (disks > FEW_DISKS && !is_saved(saved, "CSINode")).then(|| {
+        format!(
+            "the files have no volume attach limits, so a node can attach any number of disks; {}",
+            save("csinodes")
+        )
+    })
 }
 
 fn nodes(saved: &Saved) -> Option<String> {
     line(inferred(saved, "Node").map(|node| node.name.clone()), |nodes| {
         format!(
-            "the nodes {nodes} were not saved: their size is guessed, without zones, taints or labels that their pods \
-             do not need; {}",
+            "the nodes {nodes} were not saved: their size is guessed, and they have only the zones, taints and labels \
+             that their pods need; {}",
             save("nodes")
         )
     })
@@ -234,7 +257,11 @@ fn nodes(saved: &Saved) -> Option<String> {
 fn node_autoscaler(saved: &Saved) -> Option<String> {
     let is_autoscaler = |object: &Value| text(&object["metadata"]["name"]).contains("cluster-autoscaler");
     let has = of_kind(saved, "Deployment").chain(of_kind(saved, "ConfigMap")).any(is_autoscaler);
-    has.then(|| "the limits of the cluster autoscaler are not known: only `--autoscaler MIN..MAX` adds nodes".into())
+    has.then(|| {
+        "the limits of the cluster autoscaler are not known, so nodes are added only if you pass `--autoscaler \
+         MIN..MAX`"
+            .into()
+    })
 }
 
 fn scaled_custom_resources(saved: &Saved) -> Option<String> {
@@ -245,7 +272,7 @@ fn scaled_custom_resources(saved: &Saved) -> Option<String> {
             .then(|| format!("{}:{kind}/{}", text(&scaler["metadata"]["namespace"]), text(&target["name"])))
     };
     line(of_kind(saved, "HorizontalPodAutoscaler").filter_map(name), |targets| {
-        format!("no pods follow if an autoscaler changes the size of {targets}: operators are not simulated")
+        format!("no pods are added or removed if an autoscaler scales {targets}, because operators are not simulated")
     })
 }
 
@@ -256,19 +283,28 @@ fn stood_in(saved: &Saved, objects: &[Arc<Object>]) -> [Option<String>; 5] {
     let of_nodes = pods_of_nodes(objects).into_iter().map(|(pod, owner)| name(&pod.meta.namespace, owner));
     [
         line(of_nodes, |owners| {
-            format!("the pods of {owners} serve only their own node, so their loss with that node is no finding")
+            format!(
+                "the pods of {owners} serve only their own node, so losing them together with that node is not a \
+                 finding"
+            )
         }),
         line(owners, |owners| {
-            format!("the operators of {owners} create a lost pod again at once, and neither scale nor update them")
+            format!("the operators of {owners} recreate a lost pod at once, but do not scale or update their pods")
         }),
         line(stand_ins::other_schedulers(saved).into_iter().map(str::to_owned), |names| {
-            format!("the schedulers {names} place pods as the default one does, unless `--scheduler` has their profile")
+            format!(
+                "the schedulers {names} place pods like the default scheduler, unless you give their profile with \
+                 `--scheduler`"
+            )
         }),
         line(Injections::of(objects).workloads().map(ToString::to_string), |workloads| {
-            format!("new pods of {workloads} get what admission added to the saved ones, such as sidecars or requests")
+            format!(
+                "new pods of {workloads} get what admission webhooks added to the saved pods, such as sidecars or \
+                 resource requests"
+            )
         }),
         line(ReadinessGates::of(objects, 0).names().map(str::to_owned), |gates| {
-            format!("the readiness gates {gates} open as quickly as they did for the saved pods")
+            format!("the readiness gates {gates} become true as quickly as they did for the saved pods")
         }),
     ]
 }
@@ -283,7 +319,10 @@ fn configuration(saved: &Saved) -> Option<String> {
         doubtful.extend(inferred(saved, kind).filter(|it| covered.contains(&*it.namespace)).map(qualified));
     }
     line(doubtful.into_iter(), |names| {
-        format!("{names} still exist, although the files have only others; if not, their pods do not start again")
+        format!(
+            "{names} still exist, although the files have only other objects of that kind in their namespace; if they \
+             were deleted, the pods that use them cannot start again"
+        )
     })
 }
 

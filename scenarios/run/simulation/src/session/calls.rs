@@ -19,7 +19,10 @@ impl Session {
         let (caller, callee) = (service_named(from)?, service_named(to)?);
         self.find_service(&caller)?;
         if reached(&self.flows(), &callee).contains(&caller) {
-            return Err(format!("the calls of `{}` would lead back to it, so no request would end", caller.name));
+            return Err(format!(
+                "the calls of `{}` would lead back to it in a cycle, so no request would ever finish",
+                caller.name
+            ));
         }
         let CallSpec { mut traffic, fraction, optional } = spec;
         traffic.name.get_or_insert_with(|| format!("{}-{}", caller.name, callee.name));

@@ -70,7 +70,7 @@ impl Session {
         }
         match readers.len() {
             0 if names.contains(&name) => {
-                "no autoscaler reads it so far: compare its type, namespace and labels".into()
+                "no autoscaler reads it so far: check that its type, namespace and labels match the autoscaler's".into()
             }
             0 => {
                 let hint = hints::did_you_mean(&name, names.iter().map(String::as_str));

@@ -89,7 +89,7 @@ impl Session {
         let number = self.world.add_etcd_member(name, &client);
         if number != info.number {
             return Err(format!(
-                "members start in the order in which they were added; another one comes before `{name}`"
+                "members must start in the order in which they were added, and another member comes before `{name}`"
             ));
         }
         self.machine.joined(name, number);

@@ -127,7 +127,7 @@ impl Session {
         let (mut value, mut static_pods) = (value.clone(), Vec::new());
         if let Some(like) = value.as_object_mut().and_then(|map| map.remove("like")) {
             let known = setup.nodes.iter().find(|node| like.as_str() == Some(&node.name));
-            let known = known.ok_or_else(|| format!("there is no node {like} to be like"))?;
+            let known = known.ok_or_else(|| format!("`like` names the node {like}, which does not exist"))?;
             plain = crate::spec::like::another(known, plain.name, setup);
             static_pods = crate::spec::like::static_pods(known, setup);
         }
@@ -400,7 +400,7 @@ impl Session {
         let clients = self.endpoints(name)?;
         match clients.iter().any(|client| matches!(client, Endpoint::Etcd(_) | Endpoint::ApiServer(_))) {
             true => Err(format!(
-                "`{name}` does not watch the API server\nkube-scheduler, kube-controller-manager and nodes do"
+                "`{name}` does not watch the API server\nuse kube-scheduler, kube-controller-manager or a node"
             )),
             false => Ok(clients),
         }

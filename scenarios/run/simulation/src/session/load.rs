@@ -42,7 +42,10 @@ impl Session {
         let is_custom = kind.definition().is_some_and(|definition| !definition.built_in());
         if !DEMANDED.contains(&kind) && !is_custom {
             let all: Vec<String> = DEMANDED.iter().map(|kind| kind.name().to_lowercase()).collect();
-            return Err(format!("{function} needs pods or what controls them, not `{resource}`: {}", all.join(", ")));
+            return Err(format!(
+                "{function} needs pods or their workload, not `{resource}`; use one of: {}",
+                all.join(", ")
+            ));
         }
         self.check_exists(resource, kind, &key)?;
         Ok((kind, key))

@@ -128,7 +128,9 @@ impl Session {
         self.endings.removed.remove(&(index, file.clone()));
         match self.world.move_static_pod(index, &file, false) {
             true => Ok(format!("static pod on {name}: {MANIFESTS}{file}")),
-            false => Err(format!("no {file} was moved out of {MANIFESTS} on {name}")),
+            false => Err(format!(
+                "the static pod {file} was not removed from {MANIFESTS} on {name}, so it cannot be restored"
+            )),
         }
     }
 

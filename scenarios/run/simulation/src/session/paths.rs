@@ -21,7 +21,7 @@ const ROUTES: [(&str, &[&str]); 3] = [
 pub(super) enum RouteError {
     #[error("there is no {0} that names a Service")]
     Missing(Subject),
-    #[error("{0} has several backends: {1}\n`paths()` lists them, so that each can get its own traffic")]
+    #[error("{0} has several backends: {1}\nlist them with `paths()`, and send traffic to each one separately")]
     Ambiguous(Subject, String),
 }
 

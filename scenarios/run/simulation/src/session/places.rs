@@ -54,7 +54,7 @@ impl Session {
         let world = self.world();
         let processes = self.processes_of(group)?;
         if processes.iter().any(|one| matches!(one, Process::ApiServer(_) | Process::Kubelet(_) | Process::Proxy(_))) {
-            let others = "etcd, kube-scheduler, kube-controller-manager and controller/NAME do";
+            let others = "only etcd, kube-scheduler, kube-controller-manager and controller/NAME elect a leader";
             return Err(format!("`{group}` elects no leader\n{others}"));
         }
 
@@ -73,7 +73,7 @@ impl Session {
         };
         let awake = processes.into_iter().filter(|process| world.is_running(*process) && !world.is_hanging(*process));
         let leader = awake.filter_map(|process| Some((term(process)?, process.name(world.setup())))).max();
-        let none = || format!("`{group}` has no leader now\nlet the election end first: run_for(\"20s\")");
+        let none = || format!("`{group}` has no leader now\nwait for the election to finish: run_for(\"20s\")");
         leader.map(|(_, name)| name).ok_or_else(none)
     }
 
@@ -146,17 +146,19 @@ impl Session {
         known.extend([format!("{KUBELET}NODE"), format!("{NODE}NODE"), format!("`{ETCD}`"), format!("`{ALL_NODES}`")]);
         known.extend(zones.iter().map(|zone| format!("`{zone}`")));
         if self.looks_like_pods(name) {
-            let functions = "crash, terminate, hang, partition, slow_link, packet_loss, fail_requests and demand do";
+            let functions = "the functions that take pods are crash, terminate, hang, partition, slow_link, \
+                             packet_loss, fail_requests and demand";
             return format!("`{name}` names pods, which this function does not take\n{functions}");
         }
-        let hint =
-            hint.unwrap_or_else(|| "the faults of applications take pods, such as \"deployment/web\"".to_owned());
+        let hint = hint
+            .unwrap_or_else(|| "for a fault of an application, name its pods, such as \"deployment/web\"".to_owned());
         let mut text = format!("there is no `{name}`; there are {}\n{hint}", known.join(", "));
         if let Some(node) = name.strip_prefix(PROXY)
             && setup.nodes.iter().any(|spec| &*spec.name == node)
         {
             text = format!(
-                "no kube-proxy runs on `{node}`\ngive every node one, cluster(#{{ kube_proxy: true }}), or send traffic from there"
+                "no kube-proxy runs on `{node}`\nstart one on every node with cluster(#{{ kube_proxy: true }}), or \
+                 send traffic from that node"
             );
         }
         if name.starts_with(ZONE) && zones.is_empty() {

@@ -136,7 +136,7 @@ impl Session {
         let node = |place| if let Endpoint::Kubelet(node) = place { Some(node) } else { None };
         let nodes = self.endpoints(name).ok().and_then(|places| places.into_iter().map(node).collect());
         let choices = "other pods, a node, a zone, \"*\" for everything, or for a partition \"dns\"";
-        let wrong = || format!("`{name}` cannot be the other side of a fault of pods\nname {choices}");
+        let wrong = || format!("`{name}` cannot be the other end of a network fault of pods\nname {choices}");
         nodes.map(Peers::Nodes).ok_or_else(|| PodTargetError::Unreadable(wrong()))
     }
 

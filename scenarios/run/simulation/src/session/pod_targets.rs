@@ -15,7 +15,7 @@ const MAX_LISTED: usize = 12;
 pub enum PodTargetError {
     #[error("{0}")]
     Unreadable(String),
-    #[error("`{0}` is no number of pods\nwrite it like \"1 of deployment/web\" or \"50% of app=web\"")]
+    #[error("`{0}` is not a number of pods\nwrite it like \"1 of deployment/web\" or \"50% of app=web\"")]
     Portion(String),
     #[error("there is no {kind} `{name}` in the namespace `{namespace}`; {known}")]
     Missing { kind: String, name: String, namespace: String, known: String },

@@ -26,7 +26,7 @@ impl Start {
     /// The cluster with the seed of this run; `None` if it was not started before.
     pub(super) fn session(spec: &Value, overrides: &Overrides) -> Result<Option<Session>, String> {
         let Some(start) = overrides.start.as_ref().filter(|start| start.spec == *spec) else { return Ok(None) };
-        let mut session = start.session.lock().map_err(|_| "a run before this one has failed")?.clone();
+        let mut session = start.session.lock().map_err(|_| "an earlier run has failed")?.clone();
         session.world.reseed(overrides.seed.unwrap_or(1));
         Ok(Some(session))
     }

@@ -124,7 +124,7 @@ impl Session {
             }
             None => "the trace has gaps: cannot read".to_owned(),
         };
-        Some(format!("{what} a temporary file in {}: {why}; TMPDIR chooses another folder", folder.display()))
+        Some(format!("{what} a temporary file in {}: {why}; set TMPDIR to use another folder", folder.display()))
     }
 
     /// Writes the trace since the script's time zero, one JSON object per line.

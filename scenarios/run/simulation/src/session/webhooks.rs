@@ -68,7 +68,7 @@ impl Session {
         }
         let known = servers.iter().map(|server| server.name.trim_end_matches(".wavetank.dev"));
         let hint = hints::did_you_mean(name, known).unwrap_or_default();
-        Err(format!("there is no webhook `{name}`; webhook(name, #{{ … }}) makes one\n{hint}"))
+        Err(format!("there is no webhook `{name}`; create one with webhook(name, #{{ … }})\n{hint}"))
     }
 
     fn trouble_webhook(&mut self, name: &str, trouble: WebhookTrouble, fault: &str) -> Result<(), String> {

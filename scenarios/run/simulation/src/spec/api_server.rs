@@ -63,7 +63,7 @@ pub const CLIENTS: &[Key] = &[
 ];
 
 fn map_of<'a>(value: &'a Value, place: &str, example: &str, keys: &[Key]) -> Result<&'a Map<String, Value>, String> {
-    let map = value.as_object().ok_or_else(|| format!("{place} is a map like {example}, not {value}"))?;
+    let map = value.as_object().ok_or_else(|| format!("{place} must be a map like {example}, not {value}"))?;
     known(place, map, keys).map(|()| map)
 }
 
@@ -72,7 +72,7 @@ pub fn size(value: &Value, mut size: ApiServerSize) -> Result<ApiServerSize, Str
     let map = map_of(value, "`api_server`", "#{ cpu: 4, memory: \"8Gi\" }", SIZE)?;
     if let Some(cpu) = map.get("cpu") {
         let milli = Quantity::parse(&quantity("cpu", cpu)?).map(|cpu| cpu.milli()).ok().filter(|cpu| CPU.contains(cpu));
-        size.cpu = Some(milli.ok_or_else(|| format!("`cpu` is from \"10m\" to 1000 cores, not {cpu}"))? as u64);
+        size.cpu = Some(milli.ok_or_else(|| format!("`cpu` must be from \"10m\" to 1000 cores, not {cpu}"))? as u64);
     }
     if let Some(memory) = map.get("memory") {
         size.memory = Some(quantity_bytes("memory", memory)?);
@@ -80,7 +80,7 @@ pub fn size(value: &Value, mut size: ApiServerSize) -> Result<ApiServerSize, Str
     match number(map, "seats")? {
         None => {}
         Some(seats @ 1..=MAX_SEATS) => size.seats = Some(seats as u32),
-        Some(seats) => return Err(format!("`seats` is from 1 to {MAX_SEATS}, not {seats}")),
+        Some(seats) => return Err(format!("`seats` must be from 1 to {MAX_SEATS}, not {seats}")),
     }
     if let Some(start) = map.get("start") {
         size.start = Duration::from_nanos(time("start", start)?);
@@ -99,7 +99,9 @@ pub fn clients(
         (Some(resource), None, None) => (resource, None),
         (None, Some(resource), None) => (resource, Some(Duration::from_secs(30))),
         (None, Some(resource), Some(every)) => (resource, Some(Duration::from_nanos(time("every", every)?))),
-        (Some(_), None, Some(_)) => return Err("`every` belongs to `list`: a watch gets each change at once".into()),
+        (Some(_), None, Some(_)) => {
+            return Err("`every` works only with `list`: a watch gets each change at once".into());
+        }
         _ => {
             return Err(
                 "give either `watch` or `list`: #{ watch: \"pods\" }, #{ list: \"pods\", every: \"30s\" }".into()
@@ -107,7 +109,7 @@ pub fn clients(
         }
     };
     if every.is_some_and(|every| every < MIN_INTERVAL) {
-        return Err("`every` is at least 200ms".into());
+        return Err("`every` must be at least 200ms".into());
     }
     let (kind, own_node) = (kind_of(resource)?, flag(map, "own_node")?);
     if own_node && kind != Kind::Pod {

@@ -33,18 +33,22 @@ pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Strin
         None | Some(Value::Bool(false)) => return Ok(()),
         Some(Value::Bool(true)) => &empty,
         Some(Value::Object(map)) => map,
-        Some(other) => return Err(format!("`autoscaler` is true, false, or a map like #{{ max: 10 }}, not {other}")),
+        Some(other) => {
+            return Err(format!("`autoscaler` must be true, false, or a map like #{{ max: 10 }}, not {other}"));
+        }
     };
     known("`autoscaler`", map, keys::AUTOSCALER)?;
     let groups = match map.get("groups") {
         None => vec![group(map, setup)?],
         Some(Value::Array(groups)) if !groups.is_empty() => {
             if let Some(key) = keys::GROUP.iter().find(|key| map.contains_key(key.name)) {
-                return Err(format!("`{}` belongs into each of the `groups`", key.name));
+                return Err(format!("`{}` must be set in each of the `groups` instead", key.name));
             }
             groups.iter().map(|group| described(group, setup)).collect::<Result<_, _>>()?
         }
-        Some(other) => return Err(format!("`groups` is a list like [#{{ name: \"spot\", max: 10 }}], not {other}")),
+        Some(other) => {
+            return Err(format!("`groups` must be a list like [#{{ name: \"spot\", max: 10 }}], not {other}"));
+        }
     };
     let first = map.get("groups").and_then(|groups| groups[0].as_object()).unwrap_or(map);
     let (groups, max_nodes_total) = match groups.as_slice() {
@@ -77,7 +81,7 @@ pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Strin
     }
     if let Some(threshold) = map.get("scale_down_utilization_threshold") {
         let part = threshold.as_f64().filter(|part| (0.0..=1.0).contains(part));
-        let wrong = || format!("`scale_down_utilization_threshold` is a part like 0.5, not {threshold}");
+        let wrong = || format!("`scale_down_utilization_threshold` must be a fraction like 0.5, not {threshold}");
         settings.scale_down_utilization_threshold = (part.ok_or_else(wrong)? * 1_000.0).round() as u32;
     }
     settings.max_nodes_total = number(map, "max_nodes_total")?.map_or(max_nodes_total, |maximum| maximum as usize);
@@ -91,14 +95,14 @@ pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Strin
     setup.custom.push(match number(map, "max_total_unready_percentage")? {
         None => autoscaler::process(settings),
         Some(percentage @ ..=100) => settings.process_halting_above(percentage as usize),
-        Some(more) => return Err(format!("`max_total_unready_percentage` is at most 100, not {more}")),
+        Some(more) => return Err(format!("`max_total_unready_percentage` must be at most 100, not {more}")),
     });
     Ok(())
 }
 
 fn described(value: &Value, setup: &Setup) -> Result<Group, String> {
     let Value::Object(map) = value else {
-        return Err(format!("a group in `groups` is a map like #{{ name: \"spot\", max: 10 }}, not {value}"));
+        return Err(format!("a group in `groups` must be a map like #{{ name: \"spot\", max: 10 }}, not {value}"));
     };
     known("a group in `groups`", map, keys::GROUP)?;
     group(map, setup)
@@ -108,26 +112,28 @@ fn group(map: &Map<String, Value>, setup: &Setup) -> Result<Group, String> {
     let pool = text(map, "pool")?;
     let name = text(map, "name")?.or(pool.filter(|pool| names::dns_label(pool).is_empty())).unwrap_or(NAME);
     if !names::dns_label(name).is_empty() {
-        return Err(format!("`name` of a group is of lower-case letters, digits and `-`, not \"{name}\""));
+        return Err(format!("`name` of a group must consist of lower-case letters, digits and `-`, not \"{name}\""));
     }
     let members = match pool {
         None => Members::Labelled(WORKERS.parse().map_err(|_| "no selector")?),
         Some(pool) if pool.contains(['=', ' ', ',', '!', '/']) => {
             let selector = pool.parse::<Selector>();
-            Members::Labelled(selector.map_err(|error| format!("`pool` \"{pool}\" is no label selector: {}", error.0))?)
+            Members::Labelled(
+                selector.map_err(|error| format!("`pool` \"{pool}\" is not a label selector: {}", error.0))?,
+            )
         }
         Some(beginning) => Members::Named(beginning.into()),
     };
     let size = |key: &str, usual: usize| -> Result<usize, String> {
         match number(map, key)? {
-            Some(size) if size > MAX_NODES => Err(format!("`{key}` is at most {MAX_NODES}, not {size}")),
+            Some(size) if size > MAX_NODES => Err(format!("`{key}` must be at most {MAX_NODES}, not {size}")),
             size => Ok(size.map_or(usual, |size| size as usize)),
         }
     };
     let max = size("max", SIZES.1)?;
     let min = size("min", SIZES.0.min(max))?;
     if min > max {
-        return Err(format!("`min` of the group `{name}` is {min}, more than `max`, {max}"));
+        return Err(format!("`min` of the group `{name}` is {min}, which is more than its `max` of {max}"));
     }
     let priority = map.get("priority").map_or(Some(0), |value| i32::try_from(value.as_i64()?).ok());
     let boot = map.get("boot").map(|boot| time("boot", boot)).transpose()?;
@@ -137,7 +143,7 @@ fn group(map: &Map<String, Value>, setup: &Setup) -> Result<Group, String> {
         members,
         min,
         max,
-        priority: priority.ok_or("`priority` is a whole number")?,
+        priority: priority.ok_or("`priority` must be a whole number")?,
         boot: boot.map_or(BOOT, Duration::from_nanos),
         node: Arc::new(kubelet::node_of(&machine, setup)),
         machine,
@@ -209,7 +215,7 @@ fn expanders(value: &Value) -> Result<Vec<Expander>, String> {
         let name = value.as_str().unwrap_or_default();
         Expander::named(name).ok_or_else(|| {
             let hint = hints::did_you_mean(name, EXPANDERS).unwrap_or_default();
-            format!("`expander` is one of {}, or a list of them, not {value}\n{hint}", EXPANDERS.join(", "))
+            format!("`expander` must be one of {}, or a list of them, not {value}\n{hint}", EXPANDERS.join(", "))
         })
     };
     names.iter().map(expander).collect()
@@ -229,13 +235,13 @@ mod tests {
     #[test]
     fn an_error_is_named() {
         for (value, part) in [
-            (json!("yes"), "`autoscaler` is true"),
+            (json!("yes"), "`autoscaler` must be true"),
             (json!({"maxx": 3}), "`maxx`"),
-            (json!({"min": 5, "max": 3}), "more than `max`"),
-            (json!({"groups": []}), "`groups` is a list"),
+            (json!({"min": 5, "max": 3}), "more than its `max`"),
+            (json!({"groups": []}), "`groups` must be a list"),
             (json!({"groups": [{"name": "gpu", "pool": "gpu"}]}), "no node belongs to the group `gpu`"),
             (json!({"groups": [{"name": "a"}, {"name": "a"}]}), "same name `a`"),
-            (json!({"groups": [{"name": "a"}], "max": 3}), "`max` belongs into each"),
+            (json!({"groups": [{"name": "a"}], "max": 3}), "`max` must be set in each"),
             (json!({"expander": "least-wast"}), "least-waste"),
             (json!({"scale_down_utilization_threshold": 50}), "0.5"),
             (json!({"scan_interval": "0s"}), "`scan_interval`"),

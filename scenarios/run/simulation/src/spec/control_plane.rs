@@ -38,7 +38,7 @@ pub(super) fn control_plane(map: &Map<String, Value>, context: &Context<'_>, set
                 programs.iter_mut().flat_map(|program| &mut Arc::make_mut(&mut program.configuration).profiles);
             profiles.for_each(|profile| profile.ties = Ties::Drawn);
         }
-        Some(other) => return Err(format!("`node_ties` is \"order\" or \"random\", not \"{other}\"")),
+        Some(other) => return Err(format!("`node_ties` must be \"order\" or \"random\", not \"{other}\"")),
     }
     setup.schedulers = processes(&programs)?;
     let all: Vec<Process> = Process::control_plane(setup).collect();
@@ -48,7 +48,9 @@ pub(super) fn control_plane(map: &Map<String, Value>, context: &Context<'_>, set
             || name.starts_with("etcd-")
             || setup.nodes.iter().any(|node| *node.name == *name);
         if taken {
-            return Err(format!("two things cannot both be called `{name}`\nchoose another `name` in `schedulers`"));
+            return Err(format!(
+                "the name `{name}` is reserved or already in use\nchoose another `name` in `schedulers`"
+            ));
         }
     }
     Ok(())
@@ -82,19 +84,21 @@ fn schedulers(map: &Map<String, Value>, context: &Context<'_>, usual: u8) -> Res
 fn program(value: &Value, folder: &Folder, has_default: bool, before: &[Program]) -> Result<Program, String> {
     let Value::Object(map) = value else {
         return Err(format!(
-            "a scheduler in `schedulers` is a map like #{{ name: \"my-scheduler\", configuration: \
-            \"my-scheduler.yaml\" }}, not {value}"
+            "a scheduler in `schedulers` must be a map like #{{ name: \"my-scheduler\", configuration: \
+             \"my-scheduler.yaml\" }}, not {value}"
         ));
     };
     known("a scheduler in `schedulers`", map, keys::SCHEDULER)?;
     let name = text(map, "name")?.ok_or("a scheduler in `schedulers` needs a `name`, such as \"my-scheduler\"")?;
     if !names::dns_subdomain(name).is_empty() {
-        return Err(format!("`name` of a scheduler is of lower-case letters, digits, `-` and `.`, not \"{name}\""));
+        return Err(format!(
+            "`name` of a scheduler must consist of lower-case letters, digits, `-` and `.`, not \"{name}\""
+        ));
     }
     let own = before.iter().find(|other| *other.name == *name);
     if own.is_some() && name != DEFAULT {
         return Err(format!(
-            "`schedulers` names \"{name}\" twice\nfor more processes of one scheduler say `replicas: 2`"
+            "`schedulers` names \"{name}\" twice\nto run several processes of one scheduler, set `replicas: 2`"
         ));
     }
     if own.is_some() && has_default && map.contains_key("configuration") {
@@ -107,8 +111,8 @@ fn program(value: &Value, folder: &Folder, has_default: bool, before: &[Program]
         (None, Some(default)) => default.configuration.clone(),
         (None, None) => {
             return Err(format!(
-                "the scheduler \"{name}\" needs a `configuration`: at least a profile with a schedulerName of its own, \
-                 #{{ profiles: [#{{ schedulerName: \"{name}\" }}] }}"
+                "the scheduler \"{name}\" needs a `configuration` with at least one profile that has its own \
+                 schedulerName: #{{ profiles: [#{{ schedulerName: \"{name}\" }}] }}"
             ));
         }
     };
@@ -121,7 +125,7 @@ fn replicas(map: &Map<String, Value>, key: &str, default: u8) -> Result<u8, Stri
     let number = value.as_u64().and_then(|number| u8::try_from(number).ok());
     number.filter(|number| (1..=MAX_REPLICAS).contains(number)).ok_or_else(|| {
         let list = if key == "schedulers" { ", or a list of maps like #{ name: \"my-scheduler\", … }" } else { "" };
-        format!("`{key}` is a whole number from 1 to {MAX_REPLICAS}{list}, not {value}")
+        format!("`{key}` must be a whole number from 1 to {MAX_REPLICAS}{list}, not {value}")
     })
 }
 
@@ -148,7 +152,10 @@ pub(super) fn first_node(value: Option<&Value>, setup: &mut Setup) -> Result<(),
     let is_valid = map.keys().all(|key| key == "name") && tainted.as_ref().is_none_or(Value::is_boolean);
     let first = setup.nodes.first().filter(|_| is_valid && (tainted.is_some() || !map.is_empty()));
     let first = first.ok_or_else(|| {
-        format!("`control_plane` needs `like`, and is a map like #{{ name: \"a\", tainted: false }}, not {value}")
+        format!(
+            "`control_plane` works only with `like`, and must be a map like #{{ name: \"a\", tainted: false }}, not \
+             {value}"
+        )
     })?;
     let name = super::node(first.clone(), &Value::Object(map))?.name;
     if setup.nodes[1..].iter().any(|node| node.name == name) {
@@ -223,16 +230,16 @@ mod tests {
             json!({"nodes": [{"name": "worker"}], "schedulers": [mine]})
         };
         for (spec, part) in [
-            (json!({"api_servers": 0}), "`api_servers` is a whole number from 1 to 32, not 0"),
+            (json!({"api_servers": 0}), "`api_servers` must be a whole number from 1 to 32, not 0"),
             (json!({"controller_managers": "two"}), "not \"two\""),
             (json!({"schedulers": "two"}), "or a list of maps"),
-            (json!({"schedulers": ["mine"]}), "is a map like"),
+            (json!({"schedulers": ["mine"]}), "must be a map like"),
             (json!({"schedulers": [{"replicas": 2}]}), "needs a `name`"),
             (json!({"schedulers": [{"name": "mine"}]}), "schedulerName: \"mine\""),
             (mine(json!({"name": "My_Scheduler"})), "lower-case"),
-            (mine(json!({"name": "kube-apiserver"})), "both be called `kube-apiserver`"),
-            (mine(json!({"name": "worker"})), "both be called `worker`"),
-            (mine(json!({"name": "etcd-0"})), "both be called `etcd-0`"),
+            (mine(json!({"name": "kube-apiserver"})), "`kube-apiserver` is reserved or already in use"),
+            (mine(json!({"name": "worker"})), "`worker` is reserved or already in use"),
+            (mine(json!({"name": "etcd-0"})), "`etcd-0` is reserved or already in use"),
             (mine(json!({"replica": 2})), "has no key `replica`"),
             (mine(json!({"replicas": 40})), "from 1 to 32"),
             (mine(json!({"configuration": {"profile": []}})), "`configuration`: "),

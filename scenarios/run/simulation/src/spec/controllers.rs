@@ -29,7 +29,7 @@ pub fn controller(name: &str, map: &Map<String, Value>, custom: &[Kind]) -> Resu
     let small = |key: &str, minimum: u64, maximum: u64, usual: u64| match number(map, key)? {
         None => Ok(usual),
         Some(value) if (minimum..=maximum).contains(&value) => Ok(value),
-        Some(value) => Err(format!("`{key}` is {minimum} to {maximum}, not {value}")),
+        Some(value) => Err(format!("`{key}` must be {minimum} to {maximum}, not {value}")),
     };
     spec.workers = small("workers", 1, 1_000, 1)? as usize;
     spec.qps = small("qps", 0, 1_000_000, 20)? as u32;
@@ -37,19 +37,19 @@ pub fn controller(name: &str, map: &Map<String, Value>, custom: &[Kind]) -> Resu
     if let Some(period) = map.get("resync") {
         spec.resync = Duration::from_nanos(time("resync", period)?);
         if spec.resync < Duration::from_secs(1) {
-            return Err("`resync` is at least 1s".to_owned());
+            return Err("`resync` must be at least 1s".to_owned());
         }
     }
     match map.get("state") {
         None => {}
         Some(state @ Value::Object(_)) => spec.memory = Arc::new(state.clone()),
-        Some(other) => return Err(format!("`state` is a map like #{{ seen: 0 }}, not {other}")),
+        Some(other) => return Err(format!("`state` must be a map like #{{ seen: 0 }}, not {other}")),
     }
     let replicas = small("replicas", 1, 8, 1)? as u8;
     spec.elects = match map.get("leader_election") {
         None => replicas > 1,
         Some(Value::Bool(flag)) => *flag,
-        Some(other) => return Err(format!("`leader_election` is true or false, not {other}")),
+        Some(other) => return Err(format!("`leader_election` must be true or false, not {other}")),
     };
     Ok((spec, replicas))
 }
@@ -67,12 +67,12 @@ pub struct PluginSpec {
 pub fn plugin(name: &str, map: &Map<String, Value>) -> Result<PluginSpec, String> {
     known("scheduler_plugin(…)", map, keys::PLUGIN)?;
     if name.is_empty() || name.len() > 63 {
-        return Err("a plugin's name has 1 to 63 characters".to_owned());
+        return Err("a plugin's name must have 1 to 63 characters".to_owned());
     }
     let weight = match number(map, "weight")? {
         None => 1,
         Some(weight @ 1..=100) => weight as i64,
-        Some(other) => return Err(format!("`weight` is 1 to 100, not {other}")),
+        Some(other) => return Err(format!("`weight` must be 1 to 100, not {other}")),
     };
     let owned = |key| Ok::<_, String>(text(map, key)?.map(str::to_owned));
     Ok(PluginSpec { scheduler: owned("scheduler")?, profile: owned("profile")?, weight })
@@ -94,16 +94,16 @@ fn watched(value: &Value, custom: &[Kind]) -> Result<Watched, String> {
             });
             Ok(Watched { kind: kind_of(kind, custom)?, labels: labels.transpose()?, fields: fields.transpose()? })
         }
-        other => {
-            Err(format!("`watch` is a kind like \"pods\", or #{{ kind: \"pods\", labels: \"app=web\" }}, not {other}"))
-        }
+        other => Err(format!(
+            "`watch` must be a kind like \"pods\", or #{{ kind: \"pods\", labels: \"app=web\" }}, not {other}"
+        )),
     }
 }
 
 fn kinds(map: &Map<String, Value>, key: &str, custom: &[Kind]) -> Result<Vec<Kind>, String> {
     let one = |value: &Value| match value {
         Value::String(kind) => kind_of(kind, custom),
-        other => Err(format!("`{key}` is a list of kinds like [\"pods\"], not {other}")),
+        other => Err(format!("`{key}` must be a list of kinds like [\"pods\"], not {other}")),
     };
     match map.get(key) {
         None => Ok(Vec::new()),
@@ -117,7 +117,7 @@ pub(crate) fn process_name(what: &str, name: &str) -> Result<(), String> {
     let fine = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     match name.is_empty() || name.len() > 63 || !name.chars().all(fine) || name.starts_with('-') || name.ends_with('-')
     {
-        true => Err(format!("a {what}'s name consists of lower case letters, digits and hyphens, not \"{name}\"")),
+        true => Err(format!("a {what}'s name must consist of lower case letters, digits and hyphens, not \"{name}\"")),
         false => Ok(()),
     }
 }

@@ -83,7 +83,7 @@ impl<'a> Amounts<'a> {
         let steps = match text(map, "shape")? {
             None | Some("linear") => false,
             Some("steps") => true,
-            Some(other) => return Err(format!("`shape` is \"linear\" or \"steps\", not \"{other}\"")),
+            Some(other) => return Err(format!("`shape` must be \"linear\" or \"steps\", not \"{other}\"")),
         };
         let repeat = map.get("repeat").map(|value| time("repeat", value).map(Duration::from_nanos)).transpose()?;
         let again = map.get("repeat").map_or_else(String::new, |every| format!(", repeated every {}", plain(every)));
@@ -109,25 +109,28 @@ impl<'a> Amounts<'a> {
         let curve = Curve::new(points, self.steps, self.repeat).map_err(|error| match error {
             CurveError::Repeat => {
                 format!(
-                    "`repeat` is at least {}, where the last point of `{key}` is, not {repeat}",
+                    "`repeat` must be at least {}, the time of the last point of `{key}`, not {repeat}",
                     duration::text(last)
                 )
             }
-            CurveError::Often => format!("`repeat` is at least 1s, not {repeat}"),
-            error => format!("`{key}`: {error}\na point is a time since the call and an amount: {}", point(measure)),
+            CurveError::Often => format!("`repeat` must be at least 1s, not {repeat}"),
+            error => format!(
+                "`{key}`: {error}\neach point is a pair of a time, measured from the call, and an amount: {}",
+                point(measure)
+            ),
         })?;
         Ok(Amount { curve, peak, words })
     }
 
     fn file(&self, key: &str, map: &Map<String, Value>, measure: Measure) -> Result<(Points, String), String> {
         known(&format!("`{key}` as a map"), map, FILE)?;
-        let file =
-            text(map, "file")?.ok_or_else(|| format!("`{key}` as a map names a file: #{{ file: \"load.csv\" }}"))?;
+        let file = text(map, "file")?
+            .ok_or_else(|| format!("when `{key}` is a map, it must name a file: #{{ file: \"load.csv\" }}"))?;
         let times = map.get("times").map_or(Ok(1.0), |times| {
             times
                 .as_f64()
                 .filter(|times| *times >= 0.0)
-                .ok_or_else(|| format!("`times` is a number like 1.5, not {times}"))
+                .ok_or_else(|| format!("`times` must be a number like 1.5, not {times}"))
         })?;
         let read = self.samples(file, map, measure)?;
         let values = || read.points.iter().map(|(_, value)| value * times);
@@ -164,12 +167,12 @@ impl<'a> Amounts<'a> {
     fn samples(&self, file: &str, map: &Map<String, Value>, measure: Measure) -> Result<Samples, String> {
         let decimal = match text(map, "decimal")? {
             Some(other) if other != "." && other != "," => {
-                return Err(format!("`decimal` is \".\" or \",\", not \"{other}\""));
+                return Err(format!("`decimal` must be \".\" or \",\", not \"{other}\""));
             }
             mark => mark.and_then(|mark| mark.chars().next()),
         };
         let name = match (map.get("column"), map.get("series")) {
-            (Some(_), Some(_)) => return Err("`column` and `series` mean the same: give one".to_owned()),
+            (Some(_), Some(_)) => return Err("`column` and `series` mean the same: give only one of them".to_owned()),
             (column, series) => column.or(series).map(plain),
         };
         let labels = map.get("labels").map(|labels| match labels {
@@ -190,10 +193,10 @@ impl<'a> Amounts<'a> {
             times: map.get("times").and_then(Value::as_f64),
         };
         if choice.max_gap.is_some() && !choice.sum {
-            return Err("`max_gap` needs `sum: true`: the gaps of a single series are always bridged".to_owned());
+            return Err("`max_gap` needs `sum: true`: gaps in a single series are always filled in".to_owned());
         }
         if choice.counter == Some(true) && measure == Measure::Memory {
-            return Err("`counter: true` gives a rate, which memory is not".to_owned());
+            return Err("`counter: true` gives a rate, so it cannot be used for memory".to_owned());
         }
 
         samples::read(self.folder, file, measure, &choice).map_err(|error| error.to_string())
@@ -204,7 +207,7 @@ type Points = Vec<(Duration, u64)>;
 
 fn time_unit(name: &str) -> Result<TimeUnit, String> {
     let units = r#""ns", "us", "ms", "s", "min", "h", "d", "w" or "spreadsheet""#;
-    TimeUnit::named(name).ok_or_else(|| format!("`time_unit` is {units}, not \"{name}\""))
+    TimeUnit::named(name).ok_or_else(|| format!("`time_unit` must be {units}, not \"{name}\""))
 }
 
 /// Whether a text is the name of a file rather than a quantity: it has a folder or an ending.
@@ -250,12 +253,12 @@ fn amount(key: &str, value: &Value, measure: Measure) -> Result<u64, String> {
         Measure::Memory => (parsed.and_then(|it| u64::try_from(it.value()).ok()), "quantity like \"500m\" or \"64Mi\""),
         Measure::Rate => {
             let rate = value.as_f64().filter(|rate| *rate >= 0.0);
-            (rate.map(|rate| (rate * RATE_UNIT).round() as u64), "number of requests a second")
+            (rate.map(|rate| (rate * RATE_UNIT).round() as u64), "number of requests per second")
         }
         Measure::Metric => (milli, "number or a quantity of at least 0"),
     };
     amount.ok_or_else(|| {
-        format!("`{key}` is a {right}, a list of [time, amount] or a file like \"load.csv\", not {value}")
+        format!("`{key}` must be a {right}, a list of [time, amount] or a file like \"load.csv\", not {value}")
     })
 }
 
@@ -263,7 +266,7 @@ fn table(key: &str, points: &[Value], measure: Measure) -> Result<(Points, Strin
     let (mut read, mut words) = (Vec::new(), Vec::new());
     for (number, pair) in (1..).zip(points) {
         let Some([at, value]) = pair.as_array().map(Vec::as_slice) else {
-            return Err(format!("point {number} of `{key}` is a pair like {}, not {pair}", point(measure)));
+            return Err(format!("point {number} of `{key}` must be a pair like {}, not {pair}", point(measure)));
         };
         read.push((Duration::from_nanos(time(&format!("point {number} of {key}"), at)?), amount(key, value, measure)?));
         words.push(format!("{} at {}", plain(value), plain(at)));

@@ -24,13 +24,13 @@ pub(super) fn metrics_server(value: Option<&Value>) -> Result<Option<Duration>, 
         }
         Some(other) => {
             return Err(format!(
-                "`metrics_server` is true, false, or a map like #{{ resolution: \"15s\" }}, not {other}"
+                "`metrics_server` must be true, false, or a map like #{{ resolution: \"15s\" }}, not {other}"
             ));
         }
     };
     // metrics-server itself requires: "metric-resolution should be a time duration at least 10s".
     if resolution < Duration::from_secs(10) {
-        return Err("`resolution` is at least 10s: the kubelet has nothing newer".to_owned());
+        return Err("`resolution` must be at least 10s, because the kubelet does not measure more often".to_owned());
     }
     Ok(Some(resolution))
 }
@@ -47,9 +47,9 @@ pub fn demand(value: &Value, folder: &Folder) -> Result<(Demand, String), String
         }
     };
     if map.contains_key("file") {
-        return Err(
-            "a file belongs to one resource\nwrite #{ cpu: #{ file: \"cpu.csv\", column: \"web\" } }".to_owned()
-        );
+        return Err("`file` must be inside the key of a resource, such as `cpu`\nwrite #{ cpu: #{ file: \"cpu.csv\", \
+                    column: \"web\" } }"
+            .to_owned());
     }
     known("demand(…)", map, keys::DEMAND)?;
     let amounts = Amounts::of(map, folder)?;
@@ -72,9 +72,9 @@ pub fn demand(value: &Value, folder: &Folder) -> Result<(Demand, String), String
 
 /// Splits a target such as `deployment/web` into type and name.
 pub(crate) fn target(text: &str) -> Result<(&str, &str), String> {
-    text.split_once('/')
-        .filter(|(kind, name)| !kind.is_empty() && !name.is_empty() && !name.contains('/'))
-        .ok_or_else(|| format!("a target is type and name like \"deployment/web\" or \"pod/web-0\", not \"{text}\""))
+    text.split_once('/').filter(|(kind, name)| !kind.is_empty() && !name.is_empty() && !name.contains('/')).ok_or_else(
+        || format!("a target must be a kind and a name, like \"deployment/web\" or \"pod/web-0\", not \"{text}\""),
+    )
 }
 
 #[cfg(test)]
@@ -102,13 +102,13 @@ mod tests {
         for (value, part) in [
             (json!(true), "a demand is a CPU quantity like"),
             (json!({"cpus": "1"}), "the keys are cpu"),
-            (json!({"cpu": "much"}), "`cpu` is a quantity like \"500m\""),
+            (json!({"cpu": "much"}), "`cpu` must be a quantity like \"500m\""),
             (json!({"cpu": []}), "at least one point"),
             (json!({"cpu": [["0s", "1"], ["0s", "2"]]}), "point 2 of the curve is not later"),
-            (json!({"cpu": ["0s", "1"]}), "point 1 of `cpu` is a pair"),
+            (json!({"cpu": ["0s", "1"]}), "point 1 of `cpu` must be a pair"),
             (json!({"cpu": [["soon", "1"]]}), "point 1 of cpu"),
-            (json!({"cpu": [["0s", "1"], ["2m", "2"]], "repeat": "1m"}), "`repeat` is at least 2m"),
-            (json!({"cpu": [["0s", "1"]], "repeat": "1ms"}), "`repeat` is at least 1s, not 1ms"),
+            (json!({"cpu": [["0s", "1"], ["2m", "2"]], "repeat": "1m"}), "`repeat` must be at least 2m"),
+            (json!({"cpu": [["0s", "1"]], "repeat": "1ms"}), "`repeat` must be at least 1s, not 1ms"),
             (json!({"cpu": "1", "shape": "round"}), "\"linear\" or \"steps\""),
         ] {
             let text = demand(&value).err().unwrap_or_default();

@@ -26,7 +26,7 @@ pub struct DrainSpec {
 
 pub fn drain(value: &Value) -> Result<DrainSpec, String> {
     let Value::Object(map) = value else {
-        return Err(format!("the options of a drain are a map like #{{ timeout: \"15m\" }}, not {value}"));
+        return Err(format!("the options of a drain must be a map like #{{ timeout: \"15m\" }}, not {value}"));
     };
     known("a drain", map, KEYS)?;
 
@@ -41,6 +41,6 @@ pub(crate) fn eviction_order(cluster: &Map<String, Value>) -> Result<EvictionOrd
     match text(cluster, "eviction_order")? {
         None | Some("fixed") => Ok(EvictionOrder::Fixed),
         Some("random") => Ok(EvictionOrder::Random),
-        Some(other) => Err(format!("`eviction_order` is \"fixed\" or \"random\", not \"{other}\"")),
+        Some(other) => Err(format!("`eviction_order` must be \"fixed\" or \"random\", not \"{other}\"")),
     }
 }

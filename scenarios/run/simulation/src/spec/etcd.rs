@@ -28,12 +28,14 @@ pub(super) fn etcd(value: Option<&Value>, settings: &mut EtcdSettings) -> Result
         Some(value) => match value.as_u64() {
             Some(members) => (members, &empty),
             None => {
-                return Err(format!("`etcd` is the number of members, or a map like #{{ members: 3 }}, not {value}"));
+                return Err(format!(
+                    "`etcd` must be the number of members, or a map like #{{ members: 3 }}, not {value}"
+                ));
             }
         },
     };
     if !MEMBERS.contains(&members) {
-        return Err(format!("`etcd` has 1, 3, 5 or 7 members, not {members}"));
+        return Err(format!("`etcd` must have 1, 3, 5 or 7 members, not {members}"));
     }
     known("`etcd`", map, keys::ETCD)?;
     if let Some(quota) = map.get("quota") {
@@ -48,7 +50,7 @@ pub(super) fn etcd(value: Option<&Value>, settings: &mut EtcdSettings) -> Result
         // – etcd: embed.Config.Validate: 5 × the heartbeat interval.
         if ticks < 5 {
             return Err(format!(
-                "`election` is at least five times the heartbeat interval ({}), not {timeout}",
+                "`election` must be at least five times the heartbeat interval ({}), not {timeout}",
                 crate::duration::text(tick)
             ));
         }
@@ -72,7 +74,7 @@ pub(super) fn etcd(value: Option<&Value>, settings: &mut EtcdSettings) -> Result
 /// Parses the argument of `disk`.
 pub fn disk(value: &Value) -> Result<DiskSpeed, String> {
     let Value::Object(map) = value else {
-        return Err(format!("a disk is a map like #{{ fsync: \"45ms\" }}, not {value}"));
+        return Err(format!("a disk must be a map like #{{ fsync: \"45ms\" }}, not {value}"));
     };
     known("a disk", map, keys::DISK)?;
     disk_of(map)
@@ -91,10 +93,11 @@ fn auto_compaction(value: &Value) -> Result<AutoCompaction, String> {
         Value::String(_) => Ok(AutoCompaction::Periodic(period("auto_compaction", value, periods::DISTURBANCE)?)),
         Value::Number(_) => match value.as_u64() {
             Some(revisions) if revisions > 0 => Ok(AutoCompaction::Revision(revisions)),
-            _ => Err(format!("`auto_compaction` keeps at least one revision, not {value}")),
+            _ => Err(format!("`auto_compaction` must keep at least one revision, not {value}")),
         },
         other => Err(format!(
-            "`auto_compaction` is how long history is kept (\"1h\"), how many revisions are (1000), or \"off\"; not {other}"
+            "`auto_compaction` must be a duration of history to keep (\"1h\"), a number of revisions to keep (1000), \
+             or \"off\", not {other}"
         )),
     }
 }

@@ -21,15 +21,15 @@ const STATES: [&str; 2] = ["node.kubernetes.io/", "karpenter.sh/"];
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum KarpenterError {
-    #[error("`karpenter` is true, false, or a map like #{{ consolidation: false }}, not {0}")]
+    #[error("`karpenter` must be true, false, or a map like #{{ consolidation: false }}, not {0}")]
     NoMap(Value),
-    #[error("a NodePool in `pools` is a map or a YAML text: {0}")]
+    #[error("a NodePool in `pools` must be a map or YAML text: {0}")]
     NoManifest(String),
     #[error("a NodePool in `pools` cannot be used: {0}")]
     Pool(#[from] PoolError),
-    #[error("a type in `types` is a map with a `name`, and if it is new, with `cpu` and `memory`; not {0}")]
+    #[error("a type in `types` must be a map with a `name`, and a new type also needs `cpu` and `memory`; got {0}")]
     Type(Value),
-    #[error("`price` is a number of dollars such as 0.21, not {0}")]
+    #[error("`price` must be a number of dollars such as 0.21, not {0}")]
     Price(Value),
     /// From the readers that all keys share.
     #[error("{0}")]
@@ -109,7 +109,9 @@ fn read_pools(map: &Map<String, Value>) -> Result<Vec<NodePool>, KarpenterError>
             other => vec![other.clone()],
         };
         if !manifests.iter().any(Value::is_object) {
-            return Err(KarpenterError::NoManifest(format!("{item} is neither; files belong in `from`")));
+            return Err(KarpenterError::NoManifest(format!(
+                "{item} is neither; to read NodePools from a file, put the file in `from`"
+            )));
         }
         for manifest in manifests {
             pools.push(NodePool::read(&manifest)?);

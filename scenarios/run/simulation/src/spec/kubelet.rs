@@ -26,7 +26,7 @@ pub(super) fn configure(
                 if maximum > 1 {
                     if map.get("serialize_pulls") == Some(&Value::Bool(true)) {
                         return Err(
-                            "`max_parallel_pulls` above 1 and `serialize_pulls: true` exclude each other".into()
+                            "`max_parallel_pulls` above 1 and `serialize_pulls: true` cannot be used together".into()
                         );
                     }
                     timing.serialize_pulls = false;
@@ -34,19 +34,20 @@ pub(super) fn configure(
             }
             "shared_layers" => {
                 let share = value.as_f64().filter(|share| (0.0..=1.0).contains(share));
-                let share = share.ok_or_else(|| format!("`{key}` is a share from 0 to 1, not {value}"))?;
+                let share = share.ok_or_else(|| format!("`{key}` must be a fraction from 0 to 1, not {value}"))?;
                 into.shared_layers = (share * 1_000.0).round() as u64;
             }
             "image_programs" => {
                 into.image_programs =
-                    value.as_bool().ok_or_else(|| format!("`{key}` is true or false, not {value}"))?;
+                    value.as_bool().ok_or_else(|| format!("`{key}` must be true or false, not {value}"))?;
             }
             "programs_work" => {
-                into.programs_work = value.as_bool().ok_or_else(|| format!("`{key}` is true or false, not {value}"))?;
+                into.programs_work =
+                    value.as_bool().ok_or_else(|| format!("`{key}` must be true or false, not {value}"))?;
             }
             "allowed_unsafe_sysctls" => {
                 into.allowed_unsafe_sysctls = serde_json::from_value(value.clone())
-                    .map_err(|_| format!("`{key}` is a list of names such as [\"net.core.*\"], not {value}"))?;
+                    .map_err(|_| format!("`{key}` must be a list of names such as [\"net.core.*\"], not {value}"))?;
             }
             "api_qps" => into.api_requests.0 = whole(key, value)?,
             "api_burst" => into.api_requests.1 = whole(key, value)?.max(1),
@@ -58,7 +59,7 @@ pub(super) fn configure(
             "max_container_restart_period" => {
                 let period = Duration::from_nanos(time(key, value)?);
                 if !(Duration::from_secs(1)..=Duration::from_secs(300)).contains(&period) {
-                    return Err(format!("`{key}` is a time from 1s to 5m, not {value}"));
+                    return Err(format!("`{key}` must be a duration from 1s to 5m, not {value}"));
                 }
                 into.max_container_restart_period = period;
             }
@@ -74,10 +75,13 @@ pub(super) fn configure(
         }
     }
     if map.contains_key("shutdown_grace_period") && into.shutdown_grace_critical > into.shutdown_grace {
-        return Err("`shutdown_grace_period_critical_pods` is a part of `shutdown_grace_period`, not more".to_owned());
+        return Err(
+            "`shutdown_grace_period_critical_pods` cannot be longer than `shutdown_grace_period`, of which it is a part"
+                .to_owned(),
+        );
     }
     if into.image_gc.0 < into.image_gc.1 {
-        return Err("`image_gc_low` is at most `image_gc_high`".to_owned());
+        return Err("`image_gc_low` must be at most `image_gc_high`".to_owned());
     }
     thresholds(map, into)
 }
@@ -93,8 +97,9 @@ fn thresholds(map: &Map<String, Value>, into: &mut KubeletConfiguration) -> Resu
     }
     if let Some(soft) = map.get("eviction_soft") {
         for (signal, text) in signals("eviction_soft", soft)? {
-            let wrong =
-                || format!("a soft threshold in `eviction_soft` is a text like \"500Mi for 90s\", not \"{text}\"");
+            let wrong = || {
+                format!("a soft threshold in `eviction_soft` must be a string like \"500Mi for 90s\", not \"{text}\"")
+            };
             let (value, grace) = text.split_once(" for ").ok_or_else(wrong)?;
             let value = amount("eviction_soft", value.trim())?;
             let grace = crate::duration::parse(grace.trim()).map_err(|_| wrong())?;
@@ -118,7 +123,7 @@ fn thresholds(map: &Map<String, Value>, into: &mut KubeletConfiguration) -> Resu
 /// Parses a map from eviction signals to values.
 fn signals(key: &str, value: &Value) -> Result<Vec<(Signal, String)>, String> {
     let all: Vec<&str> = Signal::ALL.iter().map(|signal| signal.name()).collect();
-    let wrong = || format!("`{key}` is a map like #{{ \"memory.available\": \"500Mi\" }}, not {value}");
+    let wrong = || format!("`{key}` must be a map like #{{ \"memory.available\": \"500Mi\" }}, not {value}");
     let map = value.as_object().ok_or_else(wrong)?;
     let mut found: Vec<(Signal, String)> = Vec::new();
     for (name, value) in map {
@@ -131,23 +136,23 @@ fn signals(key: &str, value: &Value) -> Result<Vec<(Signal, String)>, String> {
 }
 
 fn amount(key: &str, text: &str) -> Result<Amount, String> {
-    Amount::parse(text).ok_or_else(|| format!("`{key}` has amounts like \"100Mi\" or \"10%\", not \"{text}\""))
+    Amount::parse(text).ok_or_else(|| format!("`{key}` must have amounts like \"100Mi\" or \"10%\", not \"{text}\""))
 }
 
 fn whole(key: &str, value: &Value) -> Result<u32, String> {
     let number = value.as_u64().and_then(|number| u32::try_from(number).ok());
-    number.ok_or_else(|| format!("`{key}` is a whole number of at least 0, not {value}"))
+    number.ok_or_else(|| format!("`{key}` must be a whole number of at least 0, not {value}"))
 }
 
 fn percent(key: &str, value: &Value) -> Result<u64, String> {
     let number = value.as_u64().filter(|number| *number <= 100);
-    number.ok_or_else(|| format!("`{key}` is a percentage from 0 to 100, not {value}"))
+    number.ok_or_else(|| format!("`{key}` must be a percentage from 0 to 100, not {value}"))
 }
 
 /// Parses `image_sizes`: sizes by image, with or without a tag.
 pub(super) fn image_sizes(value: &Value) -> Result<BTreeMap<Name, u64>, String> {
     let Value::Object(map) = value else {
-        return Err(format!("`image_sizes` is a map like #{{ \"nginx:1.25\": \"190M\" }}, not {value}"));
+        return Err(format!("`image_sizes` must be a map like #{{ \"nginx:1.25\": \"190M\" }}, not {value}"));
     };
     map.iter().map(|(image, size)| Ok((image.as_str().into(), quantity_bytes(image, size)?))).collect()
 }
@@ -155,7 +160,7 @@ pub(super) fn image_sizes(value: &Value) -> Result<BTreeMap<Name, u64>, String> 
 /// Parses the argument of `node_pressure`.
 pub fn pressure(value: &Value) -> Result<BTreeMap<Signal, Amount>, String> {
     let Value::Object(map) = value else {
-        return Err(format!("pressure is a map like #{{ memory_available: \"50Mi\" }}, not {value}"));
+        return Err(format!("pressure must be a map like #{{ memory_available: \"50Mi\" }}, not {value}"));
     };
     known("node_pressure(…)", map, keys::PRESSURE)?;
     let entry = |(key, value): (&String, &Value)| {
@@ -166,7 +171,7 @@ pub fn pressure(value: &Value) -> Result<BTreeMap<Signal, Amount>, String> {
             _ => Signal::Pid,
         };
         let text = value.as_str().map(str::to_owned).or_else(|| value.as_u64().map(|number| number.to_string()));
-        let text = text.ok_or_else(|| format!("`{key}` is an amount like \"50Mi\" or \"5%\", not {value}"))?;
+        let text = text.ok_or_else(|| format!("`{key}` must be an amount like \"50Mi\" or \"5%\", not {value}"))?;
         Ok((signal, amount(key, &text)?))
     };
     match map.is_empty() {
@@ -214,11 +219,11 @@ mod tests {
         assert!(wrong(json!({"eviction_hard": {"memory": "5%"}})).contains("memory.available"));
         assert!(wrong(json!({"eviction_soft": {"memory.available": "5%"}})).contains("500Mi for 90s"));
         assert!(wrong(json!({"eviction_hard": {"memory.available": "much"}})).contains("\"10%\""));
-        assert!(wrong(json!({"max_parallel_pulls": 3, "serialize_pulls": true})).contains("exclude"));
+        assert!(wrong(json!({"max_parallel_pulls": 3, "serialize_pulls": true})).contains("cannot be used together"));
         assert!(wrong(json!({"image_gc_high": 70})).contains("image_gc_low"));
         assert!(wrong(json!({"shared_layers": 2})).contains("from 0 to 1"));
         let short = json!({"shutdown_grace_period": "5s", "shutdown_grace_period_critical_pods": "10s"});
-        assert!(wrong(short).contains("not more"));
+        assert!(wrong(short).contains("cannot be longer than"));
         assert!(pressure(&json!({"memory": "1"})).is_err_and(|why| why.contains("memory_available")));
         assert!(pressure(&json!({})).is_err_and(|why| why.contains("node_relief")));
     }

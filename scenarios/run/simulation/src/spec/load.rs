@@ -31,31 +31,33 @@ pub struct LoadSpec {
 
 /// Parses the argument of `load`.
 pub fn load(value: &Value) -> Result<LoadSpec, String> {
-    let Value::Object(map) = value else { return Err(format!("a load is a map like #{{ rate: 20 }}, not {value}")) };
+    let Value::Object(map) = value else {
+        return Err(format!("a load must be a map like #{{ rate: 20 }}, not {value}"));
+    };
     known("load(…)", map, keys::LOAD)?;
     let rate = match map.get("rate") {
         None => 10.0,
         Some(rate) => rate
             .as_f64()
             .filter(|rate| *rate > 0.0 && *rate <= MAX_RATE)
-            .ok_or_else(|| format!("`rate` is a number of writes a second above 0, not {rate}"))?,
+            .ok_or_else(|| format!("`rate` must be a number of writes per second above 0, not {rate}"))?,
     };
     let size = match map.get("size") {
         None => 16 << 10,
         Some(size) => quantity_bytes("size", size)?,
     };
     if size > MAX_SIZE {
-        return Err(format!("`size` is at most 1Mi, the maximum size of a ConfigMap, not {size} bytes"));
+        return Err(format!("`size` must be at most 1Mi, the maximum size of a ConfigMap, not {size} bytes"));
     }
     let positive = |key: &str, default: u64| match number(map, key)? {
-        Some(0) => Err(format!("`{key}` is at least 1")),
+        Some(0) => Err(format!("`{key}` must be at least 1")),
         Some(count) => Ok(count),
         None => Ok(default),
     };
     let name = word(map, "name")?.unwrap_or("load");
     let namespace = word(map, "namespace")?.unwrap_or("default");
     if !names::dns_subdomain(&format!("{name}-0")).is_empty() {
-        return Err(format!("`name` is of lower-case letters, digits, `-` and `.`, not \"{name}\""));
+        return Err(format!("`name` must consist of lower-case letters, digits, `-` and `.`, not \"{name}\""));
     }
     Ok(LoadSpec {
         name: name.to_owned(),

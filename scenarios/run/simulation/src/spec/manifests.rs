@@ -13,7 +13,7 @@ pub fn options(map: &Map<String, Value>) -> Result<Options, String> {
     let operators = Descriptions::read(map.get("operators").unwrap_or(&Value::Null)).map_err(|it| it.to_string())?;
     let namespace = text(map, "namespace")?.map(str::to_owned);
     if let Some(wrong) = namespace.as_ref().filter(|name| !names::dns_label(name).is_empty()) {
-        return Err(format!("`namespace` is of lower-case letters, digits and `-`, not \"{wrong}\""));
+        return Err(format!("`namespace` must consist of lower-case letters, digits and `-`, not \"{wrong}\""));
     }
     let drivers = super::storage::read_drivers(map.get("storage")).map_err(|error| error.to_string())?;
     Ok(Options { operators, namespace, drivers, has_storage: matches!(text(map, "like")?, Some("kind" | "minikube")) })
@@ -25,12 +25,13 @@ pub(super) fn nodes_of_pools(map: &Map<String, Value>) -> Result<Option<Value>, 
         return Ok(None);
     }
     if map.contains_key("nodes") {
-        return Err("`pools` and `nodes` exclude each other: both describe the nodes".to_owned());
+        return Err("`pools` and `nodes` cannot be used together: both describe the nodes".to_owned());
     }
 
     let mut nodes = Vec::new();
     for pool in items(map, "pools", "[#{ name: \"web\", count: 6 }]")? {
-        let pool = pool.as_object().ok_or_else(|| format!("a pool is a map like #{{ name: \"web\" }}, not {pool}"))?;
+        let pool =
+            pool.as_object().ok_or_else(|| format!("a pool must be a map like #{{ name: \"web\" }}, not {pool}"))?;
         add_pool(pool, &mut nodes)?;
     }
     if nodes.is_empty() {
@@ -51,7 +52,7 @@ fn add_pool(pool: &Map<String, Value>, nodes: &mut Vec<Value>) -> Result<(), Str
 
     let count = number(pool, "count")?.unwrap_or(zones.len() as u64);
     if count.saturating_add(nodes.len() as u64) > MAX_NODES {
-        return Err(format!("`count` of all pools together is at most {MAX_NODES}"));
+        return Err(format!("`count` of all pools together must be at most {MAX_NODES}"));
     }
 
     let shared = pool.iter().filter(|(key, _)| !["count", "zones"].contains(&key.as_str()));

@@ -35,7 +35,8 @@ pub fn metric(named: &str, value: &Value, folder: &Folder) -> Result<MetricSpec,
     let name = words.next().unwrap_or_default();
     let flags = Target::of_words(["metric"].into_iter().chain(words)).map_err(|error| error.to_string())?;
     if name.is_empty() || name.starts_with('-') || name.contains(['{', '/']) || flags.object != "metric" {
-        let form = "write its name as the autoscaler has it, then any labels: \"queue_depth -l queue=orders\"";
+        let form =
+            "write the name that the autoscaler uses for it, followed by any labels: \"queue_depth -l queue=orders\"";
         return Err(format!("\"{named}\" names no metric\n{form}"));
     }
     let labels = flags.selector.as_deref().map(labels).transpose()?.unwrap_or_default();
@@ -44,7 +45,7 @@ pub fn metric(named: &str, value: &Value, folder: &Folder) -> Result<MetricSpec,
 }
 
 fn labels(text: &str) -> Result<Labels, String> {
-    let wrong = || format!("the labels of a metric are pairs like -l queue=orders,env=prod, not {text}");
+    let wrong = || format!("the labels of a metric must be pairs like -l queue=orders,env=prod, not {text}");
     let selector: Selector = text.parse().map_err(|_| wrong())?;
     let pairs = selector.requirements().iter().map(|one| match (one.operator(), one.values()) {
         (Operator::Equals | Operator::DoubleEquals, [value]) => Ok((one.key().clone(), value.clone())),

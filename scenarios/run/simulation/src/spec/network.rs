@@ -78,11 +78,11 @@ pub(super) fn network(value: Option<&Value>) -> Result<NetworkSettings, String> 
     let map = match value {
         None => return Ok(settings),
         Some(Value::Object(map)) => map,
-        Some(other) => return Err(format!("`network` is a map like #{{ policies: true }}, not {other}")),
+        Some(other) => return Err(format!("`network` must be a map like #{{ policies: true }}, not {other}")),
     };
     known("`network`", map, NETWORK)?;
     let bounded = |key: &str, maximum: u64| match number(map, key)? {
-        Some(count) if !(1..=maximum).contains(&count) => Err(format!("`{key}` is 1 to {maximum}, not {count}")),
+        Some(count) if !(1..=maximum).contains(&count) => Err(format!("`{key}` must be 1 to {maximum}, not {count}")),
         count => Ok(count),
     };
     settings.policies = map.contains_key("policies").then(|| flag(map, "policies")).transpose()?;
@@ -95,23 +95,26 @@ pub(super) fn network(value: Option<&Value>) -> Result<NetworkSettings, String> 
     settings.spare_addresses = match number(map, "spare_addresses")? {
         None => 0,
         Some(_) if settings.subnet_addresses.is_none() => {
-            return Err("`spare_addresses` are those of a subnet: use it with `subnet_addresses`".to_owned());
+            return Err("`spare_addresses` works only together with `subnet_addresses`".to_owned());
         }
         Some(count) if count <= MAX_POD_ADDRESSES.into() => count as u32,
-        Some(count) => return Err(format!("`spare_addresses` is 0 to {MAX_POD_ADDRESSES}, not {count}")),
+        Some(count) => return Err(format!("`spare_addresses` must be 0 to {MAX_POD_ADDRESSES}, not {count}")),
     };
     if let Some(count) = bounded("health_check_failures", 100)? {
         settings.health_check_failures = count as u32;
     }
     if let Some(labels) = text(map, "route_reflectors")? {
-        let selector = labels.parse().map_err(|error| format!("`route_reflectors` is no label selector: {error}"))?;
+        let selector =
+            labels.parse().map_err(|error| format!("`route_reflectors` is not a label selector: {error}"))?;
         settings.route_reflectors = Some(selector);
     }
     if let Some(interval) = map.get("health_check_interval") {
         settings.health_check_interval = match time("health_check_interval", interval)? {
             ns if ns > 0 && ns.is_multiple_of(SECOND) => Duration::from_nanos(ns),
             _ => {
-                return Err(format!("`health_check_interval` is a whole number of seconds from 1s on, not {interval}"));
+                return Err(format!(
+                    "`health_check_interval` must be a whole number of seconds, at least 1s, not {interval}"
+                ));
             }
         };
     }
@@ -124,12 +127,12 @@ pub(super) fn lookups(value: Option<&Value>) -> Result<Option<Lookups>, String> 
         None | Some(Value::Bool(true)) => return Ok(Some(Lookups { name: None, cache: TTL })),
         Some(Value::Bool(false)) => return Ok(None),
         Some(Value::Object(map)) => map,
-        Some(other) => return Err(format!("`dns` is false, or a map like #{{ cache: \"0s\" }}; not {other}")),
+        Some(other) => return Err(format!("`dns` must be false, or a map like #{{ cache: \"0s\" }}, not {other}")),
     };
     known("`dns`", map, DNS)?;
     let name = text(map, "name")?.map(str::to_ascii_lowercase);
     if name.as_ref().is_some_and(|name| name.trim_matches('.').is_empty() || name.contains([' ', '/', ':'])) {
-        return Err(format!("`name` of `dns` is a host name such as \"api.example.com\", not {}", map["name"]));
+        return Err(format!("`name` of `dns` must be a host name such as \"api.example.com\", not {}", map["name"]));
     }
     let cache = map.get("cache").map(|cache| time("cache", cache)).transpose()?;
     Ok(Some(Lookups { name, cache: cache.map_or(TTL, Duration::from_nanos) }))

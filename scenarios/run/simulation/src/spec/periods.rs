@@ -25,7 +25,7 @@ pub fn check(key: &str, period: Duration, minimum: Duration) -> Result<(), Strin
     match period {
         Duration::ZERO => Err(format!("`{key}` must be longer than 0s")),
         short if short < minimum => {
-            Err(format!("`{key}` is at least {}, not {}", text(minimum.as_nanos()), text(short.as_nanos())))
+            Err(format!("`{key}` must be at least {}, not {}", text(minimum.as_nanos()), text(short.as_nanos())))
         }
         _ => Ok(()),
     }
@@ -42,12 +42,12 @@ mod tests {
     fn a_period_that_would_never_end_a_run_is_refused_with_the_shortest_one() {
         let wrong = |spec: Value| setup(&spec, &Context::plain()).err().unwrap_or_default();
         for (spec, text) in [
-            (json!({"kubelet": {"status_check": "1us"}}), "`status_check` is at least 10ms, not 1µs"),
-            (json!({"kubelet": {"status_report": "9ms"}}), "`status_report` is at least 10ms, not 9ms"),
-            (json!({"kubelet": {"lease_renew": "1us"}}), "`lease_renew` is at least 10ms, not 1µs"),
-            (json!({"etcd": {"heartbeat": "1us"}}), "`heartbeat` is at least 1ms, not 1µs"),
-            (json!({"etcd": {"compaction_interval": "1us"}}), "`compaction_interval` is at least 100ms, not 1µs"),
-            (json!({"etcd": {"auto_compaction": "1us"}}), "`auto_compaction` is at least 100ms, not 1µs"),
+            (json!({"kubelet": {"status_check": "1us"}}), "`status_check` must be at least 10ms, not 1µs"),
+            (json!({"kubelet": {"status_report": "9ms"}}), "`status_report` must be at least 10ms, not 9ms"),
+            (json!({"kubelet": {"lease_renew": "1us"}}), "`lease_renew` must be at least 10ms, not 1µs"),
+            (json!({"etcd": {"heartbeat": "1us"}}), "`heartbeat` must be at least 1ms, not 1µs"),
+            (json!({"etcd": {"compaction_interval": "1us"}}), "`compaction_interval` must be at least 100ms, not 1µs"),
+            (json!({"etcd": {"auto_compaction": "1us"}}), "`auto_compaction` must be at least 100ms, not 1µs"),
         ] {
             assert_eq!(wrong(spec), text);
         }

@@ -5,7 +5,8 @@ use serde_json::Value;
 
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "`drivers` is a map like #{{ \"csi.example.com\": \"zone\" }}, with \"zone\", \"node\" or \"anywhere\"; not {0}"
+    "`drivers` must be a map like #{{ \"csi.example.com\": \"zone\" }}, with the values \"zone\", \"node\" or \
+     \"anywhere\", not {0}"
 )]
 pub(super) struct DriversError(Value);
 

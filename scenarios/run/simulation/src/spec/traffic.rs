@@ -63,30 +63,38 @@ pub struct TrafficSpec {
 
 /// Parses the argument of `traffic`. Files are read from `folder`.
 pub fn traffic(value: &Value, folder: &Folder) -> Result<TrafficSpec, String> {
-    let Value::Object(map) = value else { return Err(format!("traffic is a map like #{{ rps: 50 }}, not {value}")) };
+    let Value::Object(map) = value else {
+        return Err(format!("traffic must be a map like #{{ rps: 50 }}, not {value}"));
+    };
     known("traffic(…)", map, keys::TRAFFIC)?;
     let (rate, rates) = rate(map, folder)?;
     let mut from = names(map, "from")?;
     let outside = from.iter().any(|name| name == "outside");
     if outside && from.len() > 1 {
-        return Err("requests come from \"outside\" or from nodes\nfor both, call traffic(…) twice".to_owned());
+        return Err(
+            "requests can come from \"outside\" or from nodes, but not from both\nfor both, call traffic(…) twice"
+                .to_owned(),
+        );
     }
     if outside && map.get("dns").is_some_and(|dns| *dns != false) {
-        return Err("clients outside the cluster do not ask its name server: leave `dns` out".to_owned());
+        return Err("clients outside the cluster do not use the cluster's DNS: leave `dns` out".to_owned());
     }
     let pods = match from.iter().any(|name| name.contains(['/', '='])) {
-        true if from.len() > 1 => return Err("`from` is a list of nodes, or one target for pods".to_owned()),
+        true if from.len() > 1 => {
+            return Err("`from` must be a list of nodes, or a single target that selects pods".to_owned());
+        }
         true => from.pop(),
         false => None,
     };
     let via = names(map, "via")?;
     if !via.is_empty() && !outside {
-        return Err("`via` names the nodes for requests from outside: use it with `from: \"outside\"`".to_owned());
+        return Err("`via` names the nodes through which requests from outside enter: use it with `from: \"outside\"`"
+            .to_owned());
     }
     let bounded = |key: &str, default: u32, minimum: u64, maximum: u64| match number(map, key)? {
         None => Ok(default),
         Some(count) if (minimum..=maximum).contains(&count) => Ok(count as u32),
-        Some(count) => Err(format!("`{key}` is {minimum} to {maximum}, not {count}")),
+        Some(count) => Err(format!("`{key}` must be {minimum} to {maximum}, not {count}")),
     };
     Ok(TrafficSpec {
         name: text(map, "name")?.map(str::to_owned),
@@ -100,7 +108,7 @@ pub fn traffic(value: &Value, folder: &Folder) -> Result<TrafficSpec, String> {
         arrivals: match text(map, "arrivals")? {
             None | Some("poisson") => Arrivals::Poisson,
             Some("even") => Arrivals::Even,
-            Some(other) => return Err(format!("`arrivals` are \"poisson\" or \"even\", not \"{other}\"")),
+            Some(other) => return Err(format!("`arrivals` must be \"poisson\" or \"even\", not \"{other}\"")),
         },
         link: latency(map, "latency", 1.0)?,
         service_time: latency(map, "service_time", 30.0)?,
@@ -140,7 +148,7 @@ fn rate(map: &Map<String, Value>, folder: &Folder) -> Result<(f64, Option<Amount
         return Ok((rate, rates));
     }
     let what = if rates.is_some() { "the peak of `rps`" } else { "`rps`" };
-    Err(format!("{what} is a number of requests a second above 0 and up to {MAX_RATE}, not {rate}"))
+    Err(format!("{what} must be a number of requests per second above 0 and up to {MAX_RATE}, not {rate}"))
 }
 
 fn port(value: Option<&Value>) -> Result<Option<String>, String> {
@@ -148,13 +156,13 @@ fn port(value: Option<&Value>) -> Result<Option<String>, String> {
         None => Ok(None),
         Some(Value::String(name)) => Ok(Some(name.clone())),
         Some(Value::Number(number)) => Ok(Some(number.to_string())),
-        Some(other) => Err(format!("`port` is the name or number of one of the Service's ports, not {other}")),
+        Some(other) => Err(format!("`port` must be the name or number of one of the Service's ports, not {other}")),
     }
 }
 
 /// One name, or a list of names.
 fn names(map: &Map<String, Value>, key: &str) -> Result<Vec<String>, String> {
-    let wrong = |found: &Value| format!("`{key}` is a node such as \"worker-1\", or a list of such, not {found}");
+    let wrong = |found: &Value| format!("`{key}` must be a node such as \"worker-1\", or a list of nodes, not {found}");
     let one = |value: &Value| value.as_str().map(str::to_owned).ok_or_else(|| wrong(value));
     match map.get(key) {
         None => Ok(Vec::new()),
@@ -173,12 +181,16 @@ pub(super) fn latency(map: &Map<String, Value>, key: &str, default_ms: f64) -> R
             (Some(median), Some(p90), None) if spread.len() == 2 => {
                 let (median, p90) = (ms("median", median)?, ms("p90", p90)?);
                 if median <= 0.0 || p90 < median {
-                    return Err(format!("`{key}`: `median` is above 0s, and `p90` at least as long"));
+                    return Err(format!(
+                        "`{key}`: `median` must be above 0s, and `p90` must be at least as long as `median`"
+                    ));
                 }
                 Ok(Latency::log_normal(median, p90 / median))
             }
             (None, None, Some(mean)) if spread.len() == 1 => Ok(Latency::Exponential { mean: ms("mean", mean)? }),
-            _ => Err(format!("`{key}` as a map is #{{ median: \"30ms\", p90: \"80ms\" }} or #{{ mean: \"30ms\" }}")),
+            _ => Err(format!(
+                "when `{key}` is a map, it must be like #{{ median: \"30ms\", p90: \"80ms\" }} or #{{ mean: \"30ms\" }}"
+            )),
         },
         Some(value) => Ok(Latency::constant(ms(key, value)?)),
     }
@@ -236,7 +248,7 @@ mod tests {
         for (value, part) in [
             (json!(5), "rps: 50"),
             (json!({"rps": 0}), "above 0"),
-            (json!({"rps": [["0s", 0]]}), "the peak of `rps` is a number of requests a second above 0"),
+            (json!({"rps": [["0s", 0]]}), "the peak of `rps` must be a number of requests per second above 0"),
             (json!({"rps": [["0s", 1], ["1m", 200_000]]}), "up to 100000, not 200000"),
             (json!({"rps": [["0s", -1]]}), "not -1"),
             (json!({"rps": "many"}), "or a file like"),

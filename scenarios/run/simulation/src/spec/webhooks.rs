@@ -26,11 +26,11 @@ pub fn webhook(name: &str, map: &Map<String, Value>) -> Result<Described, String
     let kind = match text(map, "kind")?.unwrap_or("validating") {
         "mutating" => "MutatingWebhookConfiguration",
         "validating" => "ValidatingWebhookConfiguration",
-        other => return Err(format!("`kind` is \"mutating\" or \"validating\", not \"{other}\"")),
+        other => return Err(format!("`kind` must be \"mutating\" or \"validating\", not \"{other}\"")),
     };
     let seconds = map.get("timeout").map(|value| time("timeout", value)).transpose()?.unwrap_or(10_000_000_000);
     if !(1..=30).contains(&(seconds / 1_000_000_000)) || seconds % 1_000_000_000 != 0 {
-        return Err("`timeout` is 1s to 30s, in whole seconds".to_owned());
+        return Err("`timeout` must be 1s to 30s, in whole seconds".to_owned());
     }
     let rules = match map.get("rules") {
         Some(Value::Array(items)) => items.iter().map(rule).collect::<Result<Vec<_>, _>>()?,
@@ -69,7 +69,7 @@ pub fn webhook(name: &str, map: &Map<String, Value>) -> Result<Described, String
                 (Some(median), Some(p90)) if median > 0 && p90 >= median => {
                     Latency::log_normal(ms(median), ms(p90) / ms(median))
                 }
-                _ => return Err("`latency` is a duration, or #{ median: \"10ms\", p90: \"40ms\" }".to_owned()),
+                _ => return Err("`latency` must be a duration, or #{ median: \"10ms\", p90: \"40ms\" }".to_owned()),
             }
         }
         Some(value) => Latency::constant(Duration::from_nanos(time("latency", value)?).as_millis_f64()),
@@ -87,7 +87,7 @@ fn one_of<'a>(map: &'a Map<String, Value>, key: &str, words: [&'a str; 2]) -> Re
     match text(map, key)? {
         None => Ok(words[0]),
         Some(word) if words.contains(&word) => Ok(word),
-        Some(word) => Err(format!("`{key}` is \"{}\" or \"{}\", not \"{word}\"", words[0], words[1])),
+        Some(word) => Err(format!("`{key}` must be \"{}\" or \"{}\", not \"{word}\"", words[0], words[1])),
     }
 }
 
@@ -100,7 +100,7 @@ fn rule(value: &Value) -> Result<Value, String> {
             let of = |key: &str| map.get(key).cloned().unwrap_or_default();
             (of("resources"), of("operations"), of("api_groups"))
         }
-        other => return Err(format!("a rule is a map like #{{ resources: [\"pods\"] }}, not {other}")),
+        other => return Err(format!("a rule must be a map like #{{ resources: [\"pods\"] }}, not {other}")),
     };
     let list = |value: Value, usual: &str| match value {
         Value::Null => json!([usual]),
@@ -119,7 +119,7 @@ fn rule(value: &Value) -> Result<Value, String> {
 
 /// A map of labels, or a complete label selector.
 fn selected(key: &str, value: &Value) -> Result<Value, String> {
-    let Value::Object(map) = value else { return Err(format!("`{key}` is a map of labels, not {value}")) };
+    let Value::Object(map) = value else { return Err(format!("`{key}` must be a map of labels, not {value}")) };
     let whole = map.contains_key("matchLabels") || map.contains_key("matchExpressions");
     Ok(if whole { value.clone() } else { json!({"matchLabels": value}) })
 }

@@ -48,7 +48,7 @@ pub(super) fn costs(map: &Map<String, Value>) -> Result<Costs, String> {
         None => None,
         // In a manifest `100m` is a tenth of a core; as a duration it would be 100 minutes.
         Some(Value::String(text)) if text.ends_with('m') => {
-            return Err(format!("`cpu` is the CPU time of one request, like \"5ms\", not \"{text}\""));
+            return Err(format!("`cpu` must be the CPU time of one request, like \"5ms\", not \"{text}\""));
         }
         Some(_) => Some(latency(map, "cpu", 0.0)?),
     };
@@ -62,11 +62,13 @@ pub(super) fn costs(map: &Map<String, Value>) -> Result<Costs, String> {
 
 /// Parses the last argument of `calls`.
 pub fn calls(value: &Value, folder: &Folder) -> Result<CallSpec, String> {
-    let Value::Object(map) = value else { return Err(format!("calls are a map like #{{ retries: 1 }}, not {value}")) };
+    let Value::Object(map) = value else {
+        return Err(format!("the options of calls must be a map like #{{ retries: 1 }}, not {value}"));
+    };
     known("calls(…)", map, &keys_of_calls())?;
     let fraction = map.get("fraction").map_or(Ok(1.0), |value| {
         let part = value.as_f64().filter(|part| (0.0..=1.0).contains(part));
-        part.ok_or_else(|| format!("`fraction` is a part from 0.0 to 1.0, not {value}"))
+        part.ok_or_else(|| format!("`fraction` must be a number from 0.0 to 1.0, not {value}"))
     })?;
     let mut rest = map.clone();
     rest.retain(|key, _| key != "fraction" && key != "optional");

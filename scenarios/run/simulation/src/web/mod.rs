@@ -53,7 +53,7 @@ pub enum Found {
 /// Why a URL has no content. Files are named by their paths below `_urls`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WebError {
-    #[error("there is no network; save the file as {URLS}/{0} beside the page, or run `wavetank urls --fetch`")]
+    #[error("there is no network; save the file as {URLS}/{0} beside the lesson, or run `wavetank urls --fetch`")]
     NotSaved(String),
     #[error("there is no network, and the course's own repository has no file {0}")]
     NotInRepository(String),

@@ -185,5 +185,5 @@ fn size(event: &Event) -> usize {
 }
 
 fn too_large() -> io::Error {
-    io::Error::other(format!("it prints, writes and sends more than {} MiB, which is the maximum", MAX_BYTES >> 20))
+    io::Error::other(format!("its output, files and requests together exceed the maximum of {} MiB", MAX_BYTES >> 20))
 }

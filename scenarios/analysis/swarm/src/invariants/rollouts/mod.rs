@@ -148,7 +148,7 @@ impl Rollouts {
         self.checked += 1;
         if has < minimum.min(had) {
             let text = format!(
-                "{} goes from {} to {}: {has} available pods of {had} are left, and {minimum} must be",
+                "{} goes from {} to {}: {has} of {had} available pods are left, but the minimum is {minimum}",
                 now.meta.name, before.spec.replicas, now.spec.replicas
             );
             return Err(Broken::new("a rollout keeps maxUnavailable", deployment.meta.key(), text));
@@ -212,7 +212,7 @@ impl Rollouts {
         self.checked += 1;
         if sum > most {
             let text = format!(
-                "{} is raised to {}: its sets want {sum} pods, {most} are allowed",
+                "{} is scaled up to {}: the ReplicaSets together want {sum} pods, but the maximum is {most}",
                 set.meta.name, set.spec.replicas
             );
             return Err(Broken::new("a rollout keeps maxSurge", deployment.meta.key(), text));

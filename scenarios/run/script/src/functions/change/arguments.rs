@@ -26,7 +26,7 @@ pub(super) fn read_change(host: &Host, keys: &Map<String, Value>) -> Result<Chan
     }
     if let Some(prepared) = read_text(keys, "prepared")? {
         if keys.len() > 1 {
-            return Err(Problem::new("`prepared` is a whole change, and excludes the other keys"));
+            return Err(Problem::new("`prepared` contains a whole change, so it cannot be combined with other keys"));
         }
         return serde_json::from_str(prepared).map_err(|why| Problem::new(format!("`prepared` is damaged: {why}")));
     }
@@ -55,12 +55,12 @@ pub(super) fn read_change(host: &Host, keys: &Map<String, Value>) -> Result<Chan
 }
 
 fn read_boolean(keys: &Map<String, Value>, key: &str) -> Result<Option<bool>, Problem> {
-    let wrong = |value: &Value| Problem::new(format!("`{key}` of `apply_change` is true or false, not {value}"));
+    let wrong = |value: &Value| Problem::new(format!("`{key}` of `apply_change` must be true or false, not {value}"));
     keys.get(key).map(|value| value.as_bool().ok_or_else(|| wrong(value))).transpose()
 }
 
 fn read_text<'a>(keys: &'a Map<String, Value>, key: &str) -> Result<Option<&'a str>, Problem> {
-    let wrong = || Problem::new(format!("`{key}` of `apply_change` takes a text"));
+    let wrong = || Problem::new(format!("`{key}` of `apply_change` must be a string"));
     keys.get(key).map(|value| value.as_str().ok_or_else(wrong)).transpose()
 }
 
@@ -149,7 +149,9 @@ impl Reader<'_> {
             Value::String(text) if is_yaml(text) => {
                 let rendered = render::of_text(&dedent(text)).map_err(|why| Problem::with_lines(&why.to_string()))?;
                 if rendered.objects.is_empty() || !rendered.unrendered.is_empty() {
-                    return Err(Problem::new("a manifest in the text lacks apiVersion, kind or metadata.name"));
+                    return Err(Problem::new(
+                        "a manifest in the YAML text is missing apiVersion, kind or metadata.name",
+                    ));
                 }
                 return Ok(rendered);
             }

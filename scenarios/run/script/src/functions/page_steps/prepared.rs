@@ -127,7 +127,7 @@ fn run(call: &Call<'_>, at: TerminalId, how: &str, file: &str) -> Fallible<Optio
     if exit.is_none() {
         host.background += 1;
         host.processes.entry(process).or_default().number = Some(host.background);
-        host.say(Kind::Simulator, &format!("wavetank: {file} has not ended, and the page goes on"))?;
+        host.say(Kind::Simulator, &format!("wavetank: {file} is still running, and the lesson continues"))?;
     }
     Ok(Some((process, exit)))
 }

@@ -42,7 +42,8 @@ pub(super) fn keeps_running(
     })?;
 
     if !has_ended {
-        let text = format!("wavetank: {} has not ended, and the page goes on in another terminal", program.program);
+        let text =
+            format!("wavetank: {} is still running, and the lesson continues in another terminal", program.program);
         borrow(call.host).say(Kind::Simulator, &text)?;
     }
     Ok(!has_ended)

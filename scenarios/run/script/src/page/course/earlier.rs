@@ -26,13 +26,16 @@ pub(crate) struct Earlier {
 enum ChainError {
     #[error("cannot continue {0}: {1}")]
     Unreadable(String, String),
-    #[error("cannot continue {0}: it is not a page")]
+    #[error("cannot continue {0}: it is not a lesson")]
     NoPage(String),
-    #[error("cannot continue {0}: a `script` directive makes its cluster\nuse the directive `cluster` there")]
+    #[error(
+        "cannot continue {0}: a `script` directive creates its cluster\nuse the directive `cluster` in that lesson \
+         instead"
+    )]
     ScriptedCluster(String),
-    #[error("the pages continue each other in a circle: {}", .0.join(", "))]
+    #[error("the lessons continue each other in a circle: {}", .0.join(", "))]
     Circle(Vec<String>),
-    #[error("more than {MAX_CHAIN} pages continue each other")]
+    #[error("more than {MAX_CHAIN} lessons continue each other")]
     TooLong,
 }
 

@@ -104,9 +104,9 @@ pub enum ControllerError {
     NoCommand,
     #[error("cannot run `{0}`: {1}")]
     NotStarted(String, std::io::Error),
-    #[error("`{0}` is no real controller\nstart one with real_controller(name, command)")]
+    #[error("`{0}` is not a real controller\nstart one with real_controller(name, command)")]
     Unknown(String),
-    #[error("a copy of a cluster with real controllers cannot start one")]
+    #[error("a real controller cannot be started in a copy of a cluster that already has real controllers")]
     InFork,
     /// The cluster has refused it.
     #[error("{0}")]

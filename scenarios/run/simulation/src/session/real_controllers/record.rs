@@ -51,7 +51,7 @@ pub enum Setback {
     Exited(i32),
     #[error("the controller has sent no request within {}", text(*.0))]
     Silent(Nanos),
-    #[error("the controller has not become quiet within {}", text(*.0))]
+    #[error("the controller has not become idle within {}", text(*.0))]
     Unsettled(Nanos),
 }
 

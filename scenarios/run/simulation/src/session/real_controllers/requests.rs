@@ -67,7 +67,7 @@ impl Session {
     #[doc(hidden)]
     pub fn restart_stale(&mut self, name: &str, revision: u64) -> Result<String, ControllerError> {
         if revision == 0 || revision > self.world.revision() {
-            return Err(ControllerError::Refused(format!("the cluster has had no revision {revision}")));
+            return Err(ControllerError::Refused(format!("the cluster has never had the revision {revision}")));
         }
         self.with_real_controller(name, |session, controller| Ok(session.begin_hold(controller, Some(revision))))
     }

@@ -140,7 +140,7 @@ fn settings(load: &Load, folder: &Folder) -> Result<TrafficSpec, String> {
     let mut all = json!({"queue": load.workers.max(1_000)});
     for (key, value) in given.as_object().into_iter().flatten() {
         if !SETTINGS.contains(&key.as_str()) {
-            return Err(format!("`{key}` is none of {}; write `cpu: 5ms, queue: 10`", SETTINGS.join(", ")));
+            return Err(format!("`{key}` is not one of {}; write `cpu: 5ms, queue: 10`", SETTINGS.join(", ")));
         }
         all[key] = value.clone();
     }
