@@ -27,6 +27,15 @@ impl Kubelet {
         self.runtime_down = if runs { None } else { self.runtime_down.or(Some(now + RUNTIME_TIMEOUT)) };
     }
 
+    /// Puts an image into the container runtime's store without a pull. Returns whether the image is new there.
+    #[doc(hidden)]
+    pub fn import_image(&mut self, image: &str, setup: &Setup, now: Instant) -> bool {
+        let name = objects::pod_terms::with_tag(image);
+        let is_new = !self.images.has(&name);
+        self.images.add(&name, super::images::size(setup, image), now);
+        is_new
+    }
+
     pub fn runtime_runs(&self) -> bool {
         self.runtime_down.is_none()
     }

@@ -123,6 +123,8 @@ pub enum AssumptionKind {
     AddOnUrl,
     /// The saved file of a URL fails the test of its checksum.
     ChangedUrl,
+    /// An image is built, tagged or loaded on the learner's machine.
+    LocalImage,
 }
 
 /// An assumption that a run has made.

@@ -138,6 +138,13 @@ impl World {
         }
     }
 
+    /// Puts an image on a node without a pull, as `kind load` does. Returns whether the image is new there.
+    #[doc(hidden)]
+    pub fn import_image(&mut self, node: u32, image: &str) -> bool {
+        self.wake_status(node);
+        self.kubelets.get_mut(node as usize).is_some_and(|kubelet| kubelet.import_image(image, &self.setup, self.now))
+    }
+
     /// Sets `maxPods` of a kubelet that is about to start; `None`: that of the node's description.
     pub fn set_max_pods(&mut self, node: u32, maximum: Option<u32>) {
         if let Some(kubelet) = self.kubelets.get_mut(node as usize) {

@@ -29,7 +29,7 @@ pub struct Service {
     pub stops: f64,
     /// What it prints at its end.
     pub farewell: String,
-    /// Program that runs without listening: it ends with this code after its log.
+    /// The program exits with this code after the last line of its log. If that line has no delay, it never listens.
     pub ends: Option<i32>,
 }
 

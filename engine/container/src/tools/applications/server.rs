@@ -187,12 +187,12 @@ impl<S: Server> Serving<S> {
             }
         }
         let now = system.now();
-        if let Some((_, code)) = server.ending().filter(|(at, _)| *at <= now) {
-            return Err(code);
-        }
         while let Some((_, errors, line)) = self.start.lines.pop_front_if(|(after, ..)| self.began + *after <= now) {
             let line = filled(system, &line, None, 0, 0);
             if errors { system.print_error(line) } else { system.print(line) }
+        }
+        if let Some((_, code)) = server.ending().filter(|(at, _)| *at <= now) {
+            return Err(code);
         }
         if let Some(wait) = self.look_up(system)? {
             return Ok(Step::Wait(wait));

@@ -105,7 +105,7 @@ impl Server for Running {
             // Also one that its image does not describe obeys SIGTERM.
             service.exit.get_or_insert(Ended::Killed(Signal::TERM).code());
         }
-        let ending = hog.and_then(|hog| Some((system.now() + hog.lasts?, 0)));
+        let mut ending = hog.and_then(|hog| Some((system.now() + hog.lasts?, 0)));
         // Beside the running server, such a call is one of its client: `consul members`.
         if system.args().len() > 1 && service.ports.iter().any(|port| system.container.ports.contains_key(port)) {
             return Err(system.fail("wavetank does not simulate the commands of this program"));
@@ -123,7 +123,8 @@ impl Server for Running {
             }
         }
         if let Some(code) = service.ends {
-            return Err(code);
+            let Some((after, ..)) = lines.back() else { return Err(code) };
+            ending = Some((system.now() + *after, code));
         }
         let mut ports = service.ports.clone();
         let named = system.env(&service.port).and_then(|place| place.rsplit(':').next()?.parse().ok());

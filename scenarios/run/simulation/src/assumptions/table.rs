@@ -19,7 +19,7 @@ pub(super) fn row(kind: AssumptionKind) -> &'static Row {
 }
 
 /// In the order of [`AssumptionKind`].
-pub(super) const ROWS: [Row; AssumptionKind::ChangedUrl as usize + 1] = [
+pub(super) const ROWS: [Row; AssumptionKind::LocalImage as usize + 1] = [
     Row {
         kind: AssumptionKind::UnknownImage,
         id: "unknown-image",
@@ -570,6 +570,16 @@ pub(super) const ROWS: [Row; AssumptionKind::ChangedUrl as usize + 1] = [
         then: "The URL cannot be reached.",
         what: "the saved {subject} differs from its checksum, as `wavetank urls` shows",
         assumed: "its URL is assumed to be unreachable",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::LocalImage,
+        id: "local-image",
+        when: "`docker build`, `docker tag`, `kind load docker-image` or `minikube image load` names an image.",
+        then: "The command succeeds, and the nodes have the image. After `kind create cluster`, only `kind load` puts \
+               an image on the nodes.",
+        what: "the image {subject} is not really built or copied",
+        assumed: "it is assumed to be {detail}",
         setting: None,
     },
 ];

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use container_data::images::PullOutcome;
 use inputs::files::Folder;
 use serde_json::{Map, Value};
-use wavetank_engine::container::images::{self, Base, Creation, Image, Images, Line, Page, Service};
+use wavetank_engine::container::images::{self, Base, Creation, Image, Images, Line, Needs, Page, Service};
 use wavetank_engine::kernel::sort::SharedSort;
 
 use crate::spec::keys::{self, Key};
@@ -30,13 +30,13 @@ pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, String> {
             let text = folder.read(path).map_err(|problem| {
                 format!(
                     "`images`: cannot read the file \"{path}\": {problem}\n\
-                     a text of one line is a file in the script's folder, one of several lines is the document itself"
+                     a string of one line names a file in the script's folder; a string of several lines is the YAML itself"
                 )
             })?;
             (format!("`images`: {path}"), text)
         }
         Value::Object(map) => return all(map).map_err(|error| format!("`images`: {}", error.text)),
-        other => return Err(format!("`images` is a file, a text or a map of images, not {other}")),
+        other => return Err(format!("`images` must be a file name, YAML or a map of images, not {other}")),
     };
     let document = images::read_yaml(&text).map_err(|error| format!("{place}: {error}"))?;
     let Value::Object(map) = &document else {
@@ -88,7 +88,7 @@ fn all(map: &Map<String, Value>) -> Result<Images, ImageError> {
             all_creations.extend(creations(&entry.image, creates).map_err(wrong)?);
         }
         if let Some(pull) = value.get("pull") {
-            let text = format!("`pull` is \"works\", \"fails\" or \"hangs\", not {pull}");
+            let text = format!("`pull` must be \"works\", \"fails\" or \"hangs\", not {pull}");
             let wrong = ImageError { image: name.clone(), key: "pull".to_owned(), text };
             pulls.push((entry.image.clone(), pull_outcome(pull).ok_or(wrong)?));
         }
@@ -122,14 +122,14 @@ fn server_of(entry: &Entry, all: &[Entry]) -> Option<Service> {
 }
 
 /// Keys that describe a server of the image's own.
-const SERVER: [&str; 4] = ["pages", "log", "starts", "stop"];
+const SERVER: [&str; 6] = ["pages", "log", "starts", "stop", "ends", "needs"];
 /// Keys of a partial entry.
 const PARTIAL: [&str; 7] = ["partial", "pull", "ports", "pages", "starts", "stop", "creates"];
 
 fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
     let wrong = |key: &str, text: String| ImageError { image: name.to_owned(), key: key.to_owned(), text };
     let Value::Object(map) = value else {
-        return Err(wrong("", format!("`{name}` is a map like #{{ ports: [8080] }}, not {value}")));
+        return Err(wrong("", format!("`{name}` must be a map like #{{ ports: [8080] }}, not {value}")));
     };
     if let Some(key) = map.keys().find(|key| keys::IMAGE_PROGRAM.iter().all(|known| known.name != **key)) {
         let all: Vec<&str> = keys::IMAGE_PROGRAM.iter().map(|key: &Key| key.name).collect();
@@ -168,12 +168,22 @@ fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
             "pages" => service.pages = pages(value)?,
             "log" => service.log = lines(value)?,
             "starts" => service.ready = seconds(key, value)?,
+            "ends" => {
+                let Ok((after, Some(code))) = end(value) else {
+                    return Err(format!("`ends` must be a string like \"exit 1\" or \"10s exit 1\", not {value}"));
+                };
+                // A program exits after the last line of its log, so an empty line marks the time.
+                let after = service.log.last().map_or(after, |last| last.after.max(after));
+                service.log.push(Line { after, ..Line::default() });
+                service.ends = Some(code);
+            }
+            "needs" => service.needs = Some(read_needs(value).ok_or_else(|| format!("{NEEDS}, not {value}"))?),
             "creates" | "partial" | "pull" => {}
             "probes" => {
                 image.probes_apart = match value.as_str() {
                     Some("apart") => true,
                     Some("queued") => false,
-                    _ => return Err(format!("`probes` is \"queued\" or \"apart\", not {value}")),
+                    _ => return Err(format!("`probes` must be \"queued\" or \"apart\", not {value}")),
                 }
             }
             _ => (service.stops, service.exit) = end(value)?,
@@ -211,6 +221,14 @@ fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
     Ok(Entry { image, server: described.then_some(service), is_partial })
 }
 
+const NEEDS: &str = "`needs` must be one variable with a message, like #{ TOKEN: \"error: TOKEN is not set\" }";
+
+fn read_needs(value: &Value) -> Option<Needs> {
+    let (name, message) = value.as_object().filter(|map| map.len() == 1)?.iter().next()?;
+    let message = message.as_str()?.lines().flat_map(|line| [line, "\n"]).collect();
+    Some(Needs { any: vec![name.clone()], message })
+}
+
 /// Objects by the words of the commands that create them.
 fn creations(image: &Image, value: &Value) -> Result<Vec<Creation>, String> {
     let example = "{ \"admin init\": [{ apiVersion: v1, kind: Secret, metadata: { name: auth } }] }";
@@ -241,35 +259,35 @@ fn pull_outcome(value: &Value) -> Option<PullOutcome> {
 }
 
 fn text(key: &str, value: &Value) -> Result<String, String> {
-    value.as_str().map(str::to_owned).ok_or_else(|| format!("`{key}` is a text, not {value}"))
+    value.as_str().map(str::to_owned).ok_or_else(|| format!("`{key}` must be a string, not {value}"))
 }
 
 fn seconds(key: &str, value: &Value) -> Result<f64, String> {
-    let text = value.as_str().ok_or_else(|| format!("`{key}` is a duration like \"5s\", not {value}"))?;
+    let text = value.as_str().ok_or_else(|| format!("`{key}` must be a duration like \"5s\", not {value}"))?;
     duration::parse(text).map(|time| time as f64 / 1e9).map_err(|error| format!("`{key}`: {error}"))
 }
 
 fn words(key: &str, value: &Value) -> Result<Vec<String>, String> {
-    let wrong = || format!("`{key}` is a list of words like [\"/app/server\", \"--port=80\"], not {value}");
+    let wrong = || format!("`{key}` must be a list of words like [\"/app/server\", \"--port=80\"], not {value}");
     let list = value.as_array().ok_or_else(wrong)?;
     list.iter().map(|word| word.as_str().map(str::to_owned).ok_or_else(wrong)).collect()
 }
 
 fn ports(value: &Value) -> Result<Vec<u16>, String> {
-    let wrong = || format!("`ports` is a list of numbers like [8080], not {value}");
+    let wrong = || format!("`ports` must be a list of numbers like [8080], not {value}");
     let port = |port: &Value| port.as_u64().and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0);
     value.as_array().ok_or_else(wrong)?.iter().map(|it| port(it).ok_or_else(wrong)).collect()
 }
 
 fn pairs(key: &str, value: &Value) -> Result<BTreeMap<String, String>, String> {
-    let map = value.as_object().ok_or_else(|| format!("`{key}` is a map from names to texts, not {value}"))?;
+    let map = value.as_object().ok_or_else(|| format!("`{key}` must be a map from names to strings, not {value}"))?;
     let text = |value: &Value| match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(_) | Value::Bool(_) => Some(value.to_string()),
         _ => None,
     };
     let pair = |(name, value): (&String, &Value)| {
-        Ok((name.clone(), text(value).ok_or_else(|| format!("`{name}` in `{key}` is a text, not {value}"))?))
+        Ok((name.clone(), text(value).ok_or_else(|| format!("`{name}` in `{key}` must be a string, not {value}"))?))
     };
     map.iter().map(pair).collect()
 }
@@ -285,13 +303,18 @@ fn base(value: &Value) -> Result<Base, String> {
     let found = ALL.iter().find(|(name, _)| value == name).map(|(_, base)| *base);
     found.ok_or_else(|| {
         let hint = value.as_str().and_then(|word| hints::did_you_mean(word, ALL.map(|(name, _)| name)));
-        format!("`base` is one of {}, not {value}\n{}", ALL.map(|(name, _)| name).join(", "), hint.unwrap_or_default())
+        format!(
+            "`base` must be one of {}, not {value}\n{}",
+            ALL.map(|(name, _)| name).join(", "),
+            hint.unwrap_or_default()
+        )
     })
 }
 
 /// Replies by path, the longest path first. A single text is the reply at every path.
 fn pages(value: &Value) -> Result<Vec<Page>, String> {
-    let wrong = || format!("`pages` is a text, or a map like #{{ \"/\": \"hello\", \"/health\": 503 }}, not {value}");
+    let wrong =
+        || format!("`pages` must be a string, or a map like #{{ \"/\": \"hello\", \"/health\": 503 }}, not {value}");
     let page = |path: &str, value: &Value| match value {
         Value::String(text) => Ok(Page { path: path.to_owned(), text: text.clone(), ..Page::default() }),
         Value::Number(status) => {
@@ -308,7 +331,7 @@ fn pages(value: &Value) -> Result<Vec<Page>, String> {
 
 /// Lines such as `starting` and `5s: listening`.
 fn lines(value: &Value) -> Result<Vec<Line>, String> {
-    let wrong = || format!("`log` is a list of lines like [\"starting\", \"5s: listening\"], not {value}");
+    let wrong = || format!("`log` must be a list of lines like [\"starting\", \"5s: listening\"], not {value}");
     let line = |line: &Value| {
         let text = line.as_str().ok_or_else(wrong)?;
         // A time needs a unit, so that a line can begin with a number and a colon.
@@ -323,7 +346,8 @@ fn lines(value: &Value) -> Result<Vec<Line>, String> {
 
 /// Time from SIGTERM to the end, and the exit code: `5s`, `exit 143`, `5s exit 1`, `never`.
 fn end(value: &Value) -> Result<(f64, Option<i32>), String> {
-    let wrong = || format!("`stop` is a text like \"5s\", \"exit 143\", \"2s exit 1\" or \"never\", not {value}");
+    let wrong =
+        || format!("`stop` must be a string like \"5s\", \"exit 143\", \"2s exit 1\" or \"never\", not {value}");
     let text = value.as_str().ok_or_else(wrong)?;
     if text == "never" {
         return Ok((0.0, None));
@@ -376,8 +400,8 @@ shop/web:2: {like: nginx, env: {THEME: dark}}
         let text = wrong("ports:", "prots:");
         assert!(text.starts_with("`images`: line 4: image `shop/api` has no key `prots`"), "{text}");
         assert!(text.contains("did you mean `ports`?"), "{text}");
-        assert!(wrong("[8080]", "[http]").starts_with("`images`: line 4: `ports` is a list of numbers"));
-        assert!(wrong("2s exit 143", "soon").starts_with("`images`: line 8: `stop` is a text like"));
+        assert!(wrong("[8080]", "[http]").starts_with("`images`: line 4: `ports` must be a list of numbers"));
+        assert!(wrong("2s exit 143", "soon").starts_with("`images`: line 8: `stop` must be a string like"));
         assert!(wrong("like: nginx", "like: ngnix").starts_with("`images`: line 9: there is no image `ngnix`"));
         assert!(wrong("like: nginx", "like: nginx, stop: 1s").contains("leave out one of them"));
         assert!(wrong("like: nginx", "partial: true").contains("`partial` leaves `env` of an image unknown"));

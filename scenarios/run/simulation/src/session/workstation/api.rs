@@ -120,7 +120,26 @@ impl Session {
     #[doc(hidden)]
     pub fn screens(&self, at: TerminalId) -> usize {
         let terminal = self.workstation.as_ref().and_then(|station| station.terminals.get(at.0));
-        terminal.map_or(0, |terminal| terminal.screen.shown)
+        terminal.map_or(0, |terminal| terminal.screen.shown.len())
+    }
+
+    /// The text of those screens.
+    #[doc(hidden)]
+    pub fn list_screens(&self, at: TerminalId) -> &[String] {
+        let terminal = self.workstation.as_ref().and_then(|station| station.terminals.get(at.0));
+        terminal.map_or(&[], |terminal| &terminal.screen.shown)
+    }
+
+    /// The images that `docker build` and `docker tag` were asked for, the latest last.
+    #[doc(hidden)]
+    pub fn list_image_builds(&self) -> &[super::ImageBuild] {
+        self.workstation.as_ref().map_or(&[], |station| &station.images.builds)
+    }
+
+    /// The number of commands that have built, tagged or loaded an image.
+    #[doc(hidden)]
+    pub fn count_image_commands(&self) -> usize {
+        self.workstation.as_ref().map_or(0, |station| station.images.commands)
     }
 
     /// Whether `exit` has ended the shell of a terminal.

@@ -56,6 +56,8 @@ pub use self::machine::{Desk, is_program};
 use self::node::Nodes;
 pub(super) use self::program_files::ProgramFiles;
 use self::tools::Rest;
+#[doc(hidden)]
+pub use self::tools::local_images::ImageBuild;
 use self::typed::Terminal;
 use super::ProcessId;
 use crate::web::Web;
@@ -100,6 +102,7 @@ pub(super) struct Workstation {
     without_tls: Option<&'static str>,
     kubeconfigs: KubeconfigFiles,
     editors: editors::Editors,
+    images: tools::local_images::LocalImages,
 }
 
 /// The shell that is opened on a node.
@@ -127,6 +130,7 @@ impl Workstation {
 
         Workstation {
             machine,
+            images: Default::default(),
             folder,
             source,
             terminals: Vec::new(),

@@ -7,8 +7,8 @@ const CLEAR: &str = "\x1b[H\x1b[J";
 pub(super) struct Screen {
     /// The words of the latest round, without ages.
     words: Option<Vec<String>>,
-    /// The number of rounds that were shown.
-    pub shown: usize,
+    /// The rounds that were shown.
+    pub shown: Vec<String>,
 }
 
 impl Screen {
@@ -23,7 +23,7 @@ impl Screen {
             let words = Some(without_ages(round));
             if words != self.words {
                 self.words = words;
-                self.shown += 1;
+                self.shown.push(round.to_owned());
                 shown.extend_from_slice(round.as_bytes());
             }
         }

@@ -206,6 +206,7 @@ pub(super) const MINIKUBE: Program = Program {
         ("status", "format/f= output/o= layout/l= node/n= watch/w?1s"),
         ("stop", "all keep-context-active schedule= cancel-scheduled output/o="),
         ("delete", "all purge output/o="),
+        ("image load", "daemon overwrite pull remote"),
         ("ip", "node/n="),
         ("ssh", "native-ssh node/n="),
         ("service", "namespace/n= url all https wait= interval= format="),

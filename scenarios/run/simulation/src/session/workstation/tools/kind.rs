@@ -11,7 +11,7 @@ use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Kind, json};
 
 use super::flags::KIND;
-use super::{Done, Rest, text};
+use super::{Done, Rest, local_images, text};
 use crate::session::workstation::hosts::Hosts;
 
 const VERSION: &str = "v0.32.0";
@@ -30,6 +30,7 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
             hosts.note_ignored("kind create cluster", &line, &["config"]);
             hosts.note_created(name);
             name.clone_into(&mut hosts.station.cluster);
+            hosts.station.images.needs_loading = true;
             hosts.power(true).then(create(name, nodes.len()))
         }
         ("delete", "cluster" | "clusters") => {
@@ -44,7 +45,8 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
         ("export", "kubeconfig") => Done::After(use_context(name, format!("Set kubectl context to \"kind-{name}\"\n"))),
         ("export", "logs") if hosts.is_off() => Done::failed(format!("ERROR: unknown cluster {name:?}\n"), 1),
         ("export", "logs") => export_logs(hosts, name, line.operand(2)),
-        ("load", "docker-image" | "image-archive") => Done::reported(String::new()),
+        ("load", "docker-image") => local_images::load_into_kind(hosts, &line),
+        ("load", "image-archive") => Done::reported(String::new()),
         ("version", _) => Done::printed(version() + "\n"),
         (verb, what) => Done::Missing(format!("kind {verb} {what}").trim_end().to_owned()),
     }

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::flags::MINIKUBE;
 use super::table::boxed;
-use super::{Done, Line, Rest, remote};
+use super::{Done, Line, Rest, local_images, remote};
 use crate::session::workstation::hosts::Hosts;
 
 const VERSION: &str = "v1.38.1";
@@ -52,6 +52,7 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
         ("service", "list") => service::list(hosts, &line),
         ("service", name) => service::open(hosts, name, &line),
         ("addons", verb) => add_ons::run(hosts, verb, &line, &profile),
+        ("image", "load") => local_images::load_into_minikube(hosts, &line),
         ("node", "list") => {
             let nodes = (0..).zip(&hosts.world.setup().nodes);
             Done::printed(

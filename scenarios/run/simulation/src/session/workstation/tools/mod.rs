@@ -1,4 +1,4 @@
-//! Programs of the learner's machine for clusters and their nodes: `crictl`, `docker exec`, `journalctl`, `k3d`,
+//! Programs of the learner's machine for clusters and their nodes: `crictl`, `docker`, `journalctl`, `k3d`,
 //! `kind`, `kubeadm`, `kustomize`, `minikube`, `scp`, `service`, `ssh`, `systemctl`.
 //!
 //! They answer from the state of the simulated cluster. It is there from the start, so a program that creates a cluster
@@ -11,6 +11,7 @@ mod k3d;
 mod kind;
 mod kubeadm;
 mod kustomize;
+pub(super) mod local_images;
 mod minikube;
 mod preparation;
 mod remote;
@@ -159,7 +160,7 @@ pub(super) fn call(hosts: &mut Hosts<'_>, name: &str, args: &[String], cwd: &str
         "apt-cache" => preparation::apt_cache(args)?,
         "apt-mark" => preparation::apt_mark(hosts, args)?,
         "crictl" => crictl::run(hosts, args),
-        "docker" => remote::docker(hosts, args)?,
+        "docker" => local_images::run_docker(hosts, args, cwd).or_else(|| remote::docker(hosts, args))?,
         "journalctl" => journalctl::run(hosts, args),
         "kubelet" if args == ["--version"] => Done::printed(format!("Kubernetes {}\n", kubeadm::VERSION)),
         "k3d" => k3d::run(hosts, args),

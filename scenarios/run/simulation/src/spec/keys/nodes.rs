@@ -1,0 +1,278 @@
+//! The keys for nodes, their kubelets and their images.
+
+use super::{Key, key, manifests};
+
+/// Keys of an entry of `nodes`.
+pub const NODE: &[Key] = &[
+    key("name", "\"db-1\"", "the name of the node (default `worker-N`, where N is the node's position in the list)"),
+    key("cpu", "\"8\"", "the node's number of CPUs (default 4)"),
+    key("memory", "\"32Gi\"", "the node's memory (default 8Gi)"),
+    key("pods", "250", "the maximum number of pods on the node (default 110)"),
+    key(
+        "ephemeral-storage",
+        "\"500Gi\"",
+        "the local disk space for pods (default 100Gi). Simulated programs can fill it",
+    ),
+    key("labels", "#{ disk: \"ssd\" }", "the node's labels, in addition to the labels that every kubelet sets"),
+    key("taints", "[\"dedicated=gpu:NoSchedule\"]", "the node's taints, written as for `kubectl taint`"),
+    key(
+        "images",
+        "[\"nginx:1.25\", #{ name: \"model:1\", size: \"2Gi\" }]",
+        "the images that are already on the node at the start. An image without a `size` has 50Mi",
+    ),
+    key("resources", "#{ \"nvidia.com/gpu\": 2 }", "the node's extended resources, such as GPUs"),
+    key(
+        "volume_limits",
+        "#{ \"ebs.csi.aws.com\": 25 }",
+        "the maximum number of volumes that can be attached to the node, for each CSI driver",
+    ),
+    key(
+        "disk",
+        "\"40Gi\"",
+        "the size of the node's disk for images, logs and volumes. If you set it, wavetank simulates disk usage: when \
+         the disk fills up, the kubelet deletes images, and evicts pods if that is not enough",
+    ),
+];
+
+/// Keys of an entry of a node's `images`.
+pub const IMAGE: &[Key] = &[
+    key("name", "\"model:1\"", "the name of an image that is already on the node. Without a tag, the tag is `latest`"),
+    key("size", "\"2Gi\"", "the size of the image (default 50Mi)"),
+];
+
+/// Keys of an entry of `images`.
+pub const IMAGE_PROGRAM: &[Key] = &[
+    key(
+        "like",
+        "\"nginx\"",
+        "an image that wavetank already knows. Its behaviour applies wherever this description says nothing",
+    ),
+    key(
+        "base",
+        "\"alpine\"",
+        "the Linux distribution of the image, which provides a shell and tools: `alpine`, `busybox`, `debian`, \
+         `ubuntu` or `redhat`",
+    ),
+    key(
+        "entrypoint",
+        "[\"/app/server\"]",
+        "the program that the image starts, like `ENTRYPOINT` in a Dockerfile. The container's `args` are appended to \
+         it",
+    ),
+    key(
+        "command",
+        "[\"--port=8080\"]",
+        "the arguments that are appended to the entrypoint if the container has no `args`, like `CMD` in a Dockerfile",
+    ),
+    key(
+        "user",
+        "\"1000\"",
+        "the user that the program runs as: a name or a number, optionally with a group, as in `\"1000:1000\"` \
+         (default root)",
+    ),
+    key("ports", "[8080]", "the TCP ports on which the program listens. All other ports are closed"),
+    key(
+        "partial",
+        "true",
+        "`true` means that this entry describes only the image's server, with `ports`, `pages`, `starts` and `stop`. \
+         The image's commands, files and user remain unknown to wavetank",
+    ),
+    key("env", "#{ THEME: \"dark\" }", "the environment variables that the image sets"),
+    key("files", "#{ \"/etc/motd\": \"hi\" }", "files in the image, as a map from path to content"),
+    key(
+        "pages",
+        "#{ \"/\": \"hello from {hostname}\", \"/health\": 503 }",
+        "the program's HTTP responses: a map from each path to a body or a status code, or one body for all paths. In \
+         a body, wavetank fills in `{hostname}`, `{address}`, `{env:NAME}` and `{path}`",
+    ),
+    key(
+        "log",
+        "[\"starting\", \"5s: listening\"]",
+        "the lines that the program prints when it starts. A line with a prefix such as `5s:` is printed that long \
+         after the start",
+    ),
+    key(
+        "creates",
+        "#{ \"admin init\": [#{ apiVersion: \"v1\", kind: \"Secret\", metadata: #{ name: \"auth\" } }] }",
+        "Kubernetes objects that the program creates. Each key is a part of a command line. A container whose command \
+         matches the key creates the listed objects that do not exist yet, and then exits",
+    ),
+    key(
+        "ends",
+        "\"10s exit 1\"",
+        "the program exits on its own with this code, at once (`\"exit 1\"`) or after this time, but not before its \
+         last `log` line",
+    ),
+    key(
+        "needs",
+        "#{ DATABASE_URL: \"error: no database\" }",
+        "one environment variable that the program needs; without the variable, the program prints this message and \
+         exits with code 1",
+    ),
+    key(
+        "pull",
+        "\"works\"",
+        "the result of pulling the image: `\"works\"`, `\"fails\"` or `\"hangs\"`. This overrides the result that \
+         wavetank would guess from the image's name",
+    ),
+    key(
+        "probes",
+        "\"apart\"",
+        "whether probes wait in the same queue as requests (`\"queued\"`, the default), or are answered separately \
+         (`\"apart\"`)",
+    ),
+    key("starts", "\"5s\"", "how long the program takes from its start until it accepts connections (default 0s)"),
+    key(
+        "stop",
+        "\"2s exit 143\"",
+        "how the program reacts to SIGTERM: how long it takes to exit, and with which exit code. `\"never\"` means \
+         that it ignores the signal (default `\"exit 0\"`)",
+    ),
+];
+
+/// Keys of `kubelet`.
+pub const KUBELET: &[Key] = &[
+    key("node_ready", "\"5s\"", "the time from the kubelet's start until its node is Ready"),
+    key("lease_renew", "\"20s\"", "the interval at which the kubelet renews the node's Lease"),
+    key("status_check", "\"5s\"", "the interval at which the kubelet checks the node's status"),
+    key("status_report", "\"1m\"", "the longest time between two reports of the node's status"),
+    key("admit", "\"50ms\"", "the time from when the kubelet sees a new pod until the pod's first status"),
+    key("sandbox", "\"1s\"", "the time to set up a pod's sandbox and network"),
+    key("sandbox_stop", "\"1s\"", "the time to stop a pod's sandbox after its last container has exited"),
+    key(
+        "relist",
+        "\"2s\"",
+        "the interval at which the kubelet lists its containers to notice which have exited. With `\"0s\"`, it notices \
+         an exit immediately",
+    ),
+    key("pull", "\"2s\"", "the time to pull an image, regardless of its size"),
+    key(
+        "bandwidth",
+        "\"10M\"",
+        "the speed at which a node pulls images, in bytes per second. You cannot combine this key with `pull`",
+    ),
+    key("serialize_pulls", "false", "whether a node pulls only one image at a time"),
+    key("pull_failure", "\"3s\"", "the time until the pull of an image that does not exist fails"),
+    key("create", "\"100ms\"", "the time to create a container"),
+    key("start", "\"200ms\"", "the time to start a container"),
+    key("readiness", "\"5s\"", "the time from a container's start until it is ready, if it has no readiness probe"),
+    key(
+        "status_lag",
+        "\"100ms\"",
+        "the time from a change of a container until the kubelet reports the pod's new status",
+    ),
+    key("termination", "\"2s\"", "the time from SIGTERM until a container exits"),
+    key("job", "\"10s\"", "how long a container runs if the pod's `restartPolicy` is not `Always`"),
+    key("init", "\"2s\"", "how long an init container runs"),
+    key("resync", "\"30s\"", "the time from a failed attempt to start a container until the next attempt"),
+];
+
+/// Keys of `kubelet` that correspond to fields of a KubeletConfiguration.
+pub const KUBELET_CONFIGURATION: &[Key] = &[
+    key(
+        "api_qps",
+        "5",
+        "the kubelet's rate limit for requests to the API server, per second (`kubeAPIQPS`, default 50)",
+    ),
+    key(
+        "api_burst",
+        "10",
+        "how many requests the kubelet may send in a burst above `api_qps` (`kubeAPIBurst`, default 100)",
+    ),
+    key(
+        "max_parallel_pulls",
+        "3",
+        "the maximum number of simultaneous image pulls (`maxParallelImagePulls`, not set by default). With a value \
+         above 1, pulls are no longer serialized",
+    ),
+    key(
+        "shared_layers",
+        "0.6",
+        "the fraction of an image's bytes that all tags of its repository have in common. A node pulls these bytes \
+         only once (default 0)",
+    ),
+    key(
+        "image_programs",
+        "false",
+        "whether images that wavetank knows behave like their real programs (default true). For example, `nginx` \
+         serves until it is stopped, and `busybox` without a command exits immediately. With `false`, the pod's \
+         `restartPolicy` decides whether a container without a command keeps running or exits",
+    ),
+    manifests::PROGRAMS_WORK,
+    key("allowed_unsafe_sysctls", r#"["net.core.*"]"#, "the unsafe sysctls that pods may set (default: none)"),
+    key(
+        "registry_qps",
+        "2",
+        "the maximum number of image pulls per second (`registryPullQPS`, default 5). Further pulls fail with `pull \
+         QPS exceeded`. 0 means no limit",
+    ),
+    key("registry_burst", "3", "the maximum number of image pulls in a burst (`registryBurst`, default 10)"),
+    key(
+        "image_gc_high",
+        "90",
+        "the usage of a node's `disk`, in percent, above which the kubelet starts to delete unused images (default 85)",
+    ),
+    key(
+        "image_gc_low",
+        "70",
+        "the usage of a node's `disk`, in percent, at which the kubelet stops deleting unused images (default 80)",
+    ),
+    key(
+        "image_minimum_age",
+        "\"10m\"",
+        "the minimum age of an unused image before the kubelet may delete it (`imageMinimumGCAge`, default 2m)",
+    ),
+    key(
+        "max_container_restart_period",
+        "\"30s\"",
+        "the longest back-off before a crashing container is restarted, from 1s to 5m \
+         (`crashLoopBackOff.maxContainerRestartPeriod`, default 5m)",
+    ),
+    key(
+        "eviction_hard",
+        "#{ \"memory.available\": \"500Mi\", \"nodefs.available\": \"5%\" }",
+        "the thresholds below which the kubelet evicts pods: `memory.available` (default 100Mi), `nodefs.available` \
+         (default 10%), `imagefs.available` (default 15%) and `pid.available` (no default). If you set one threshold, \
+         none of the defaults apply",
+    ),
+    key(
+        "eviction_soft",
+        "#{ \"memory.available\": \"1Gi for 90s\" }",
+        "soft eviction thresholds, each with the time for which a resource may stay below the threshold before pods \
+         are evicted (`evictionSoft` and `evictionSoftGracePeriod`, not set by default)",
+    ),
+    key(
+        "eviction_minimum_reclaim",
+        "#{ \"memory.available\": \"200Mi\" }",
+        "how much more than the eviction threshold must be free before the kubelet stops evicting pods",
+    ),
+    key(
+        "eviction_max_pod_grace_period",
+        "\"60s\"",
+        "the longest termination grace period for pods that are evicted because of a soft threshold (default 0s)",
+    ),
+    key(
+        "eviction_pressure_transition_period",
+        "\"30s\"",
+        "how long a node keeps reporting pressure after the pressure has ended (default 5m)",
+    ),
+    key(
+        "shutdown_grace_period",
+        "\"30s\"",
+        "how long a node waits for its pods to stop when a script calls `shutdown` (`shutdownGracePeriod`). With the \
+         default, 0s, the node does not wait",
+    ),
+    key(
+        "shutdown_grace_period_critical_pods",
+        "\"10s\"",
+        "the part of `shutdown_grace_period` that is reserved for critical pods, which are stopped last (default 0s)",
+    ),
+];
+
+/// Keys of the map given to `node_pressure`.
+pub const PRESSURE: &[Key] = &[
+    key("memory_available", "\"50Mi\"", "the memory that is left on the node"),
+    key("nodefs_available", "\"5%\"", "the free space on the node's disk"),
+    key("imagefs_available", "\"5%\"", "the free space on the disk for images, if that is a separate disk"),
+    key("pids", "\"2%\"", "the number or percentage of free process IDs"),
+];
