@@ -20,6 +20,15 @@ pub struct Plan {
     pub failing: Vec<Range<usize>>,
     /// Placeholders with their values; later ones win.
     pub values: Vec<(Range<usize>, BTreeMap<String, String>)>,
+    /// What is typed instead of the command in a line.
+    pub substitutes: BTreeMap<usize, Substitute>,
+}
+
+/// A command line of the course that takes the place of one of the page.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Substitute {
+    pub command: String,
+    pub reason: Option<String>,
 }
 
 impl Plan {
@@ -56,6 +65,7 @@ impl Plan {
 
     /// The text of a line's command or file, with values in place of their placeholders. A value is not searched again.
     pub fn filled(&self, line: usize, text: &str) -> String {
+        let text = self.substitutes.get(&line).map_or(text, |substitute| &substitute.command);
         let tables = self.values.iter().filter(|(lines, _)| lines.contains(&line));
         let values: BTreeMap<&String, &String> = tables.flat_map(|(_, values)| values).collect();
         let mut found = Vec::new();

@@ -7,6 +7,7 @@
 mod copies;
 mod folder;
 pub mod outputs;
+mod overlay;
 mod project_root;
 mod record;
 mod refusal;

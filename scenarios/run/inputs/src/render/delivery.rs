@@ -174,7 +174,10 @@ impl Following<'_> {
 
         if !name.is_empty() {
             let place = if root == tree.root { "this repository".into() } else { tree.shown(root) };
-            self.found.note(format!("{url} is assumed to be {}, whichever revision is requested", place.display()));
+            self.found.note(format!(
+                "{url} is assumed to have the content of {}, whichever revision is requested",
+                place.display()
+            ));
         }
         let why = RenderError::Unsupported(
             "it asks for another revision, but wavetank reads only the files on disk".to_owned(),

@@ -26,6 +26,8 @@ pub struct CourseRule {
     /// Commands of a shell.
     pub setup: Vec<String>,
     pub values: BTreeMap<String, String>,
+    /// The command line that runs instead of each matching command.
+    pub replace: Option<String>,
     /// A path from the project's folder.
     pub continues: Option<String>,
 }
@@ -44,15 +46,17 @@ enum CourseError {
     NoList,
     #[error("`run` cannot be {0:?}\nwrite \"show\", \"last\", \"fork\" or \"background\"")]
     Mode(String),
-    #[error("`{0}` has an empty text")]
+    #[error("`{0}` must not be empty")]
     Empty(&'static str),
-    #[error("the rule has no effect\ngive it `run`, `fails`, `setup`, `values` or `continues`")]
+    #[error("the rule has no effect\ngive it `run`, `fails`, `setup`, `values`, `replace` or `continues`")]
     NoEffect,
-    #[error("`continues` is about whole pages\ngive the rule `pages`, and neither `heading` nor `command`")]
+    #[error("`continues` applies to whole lessons\ngive the rule `pages`, and neither `heading` nor `command`")]
     Continues,
+    #[error("`replace` needs a command to replace\ngive the rule `command`, and do not give it `run = \"show\"`")]
+    Replace,
     #[error("a command that is only shown cannot fail\nremove `fails` or `run`")]
     ShownFails,
-    #[error("the chapter {0:?} matches no file\npaths begin in the folder of this file")]
+    #[error("the chapter {0:?} matches no file\npaths are relative to the folder of this file")]
     NoChapter(String),
 }
 
@@ -93,6 +97,7 @@ impl CourseRule {
             reason: text("reason"),
             setup: texts(table.get("setup")),
             values: values.map(|(key, value)| (key.clone(), super::policy::as_text(value))).collect(),
+            replace: text("replace").map(|command| command.trim().to_owned()),
             continues: text("continues"),
         };
         rule.check()?;
@@ -109,6 +114,12 @@ impl CourseRule {
         if self.continues.is_some() && (self.pages.is_empty() || !self.is_whole()) {
             return Err(CourseError::Continues);
         }
+        if self.replace.as_ref().is_some_and(String::is_empty) {
+            return Err(CourseError::Empty("replace"));
+        }
+        if self.replace.is_some() && (self.commands.is_empty() || self.run == Some(RunMode::Show)) {
+            return Err(CourseError::Replace);
+        }
         if self.fails && self.run == Some(RunMode::Show) {
             return Err(CourseError::ShownFails);
         }
@@ -116,7 +127,8 @@ impl CourseRule {
     }
 
     fn has_effect(&self) -> bool {
-        self.run.is_some() || self.fails || self.continues.is_some() || self.setup.len() + self.values.len() > 0
+        let has_text = self.continues.is_some() || self.replace.is_some();
+        self.run.is_some() || self.fails || has_text || self.setup.len() + self.values.len() > 0
     }
 }
 

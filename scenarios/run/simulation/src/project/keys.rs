@@ -55,7 +55,7 @@ const TOP: &[Key] = &[
         "your Helm charts, and the values with which wavetank [renders](rendering.md) them",
     ),
     key("check", "#{ not_judged: \"warn\" }", "default options for `wavetank check`"),
-    key("course", "#{ chapters: [\"labs/*.md\"] }", "how the pages of a [course](course.md) are run"),
+    key("course", "#{ chapters: [\"labs/*.md\"] }", "how the lessons of a [course](course.md) are run"),
     key("test", "#{ timeout: \"1m\" }", "default options for `wavetank test`"),
     key(
         "theme",
@@ -95,23 +95,40 @@ const CHECK: &[Key] = &[key(
 )];
 
 const COURSE: &[Key] = &[
-    key("title", "\"Kubernetes at work\"", "the title of the site, as `--title`"),
-    key("chapters", "[\"intro.md\", \"labs/*.md\"]", "the pages, scripts and folders of `book` and `test`, in order"),
-    key("setup", "\"kubectl apply -f base\"", "commands that run before each page, unseen, in the project's folder"),
-    key("values", "#{ \"<your-name>\": \"ada\" }", "placeholders of all pages, with their values"),
-    key("rules", "[#{ heading: \"Cleanup\", run: \"last\" }]", "what holds for some pages, sections or commands"),
+    key("title", "\"Kubernetes at work\"", "the title of the site; `--title` overrides it"),
+    key(
+        "chapters",
+        "[\"intro.md\", \"labs/*.md\"]",
+        "the lessons, scripts and folders that `book` and `test` run, in order",
+    ),
+    key("setup", "\"kubectl apply -f base\"", "hidden commands that run in the project's folder before each lesson"),
+    key("values", "#{ \"<your-name>\": \"ada\" }", "values for the placeholders in all lessons"),
+    key("rules", "[#{ heading: \"Cleanup\", run: \"last\" }]", "rules for particular lessons, sections or commands"),
 ];
 
 const COURSE_RULES: &[Key] = &[
-    key("pages", "[\"labs/01-*\"]", "the pages or folders that the rule is about (default: all)"),
-    key("heading", "[\"Cleanup\", \"Bonus*\"]", "only the sections with these [headings](course.md#patterns)"),
-    key("command", "[\"brew install\"]", "only the commands that begin with these words"),
-    key("run", "\"show\"", "[how they run](course.md#what-a-rule-does): `show`, `last`, `fork` or `background`"),
-    key("fails", "true", "they are expected to fail"),
-    key("reason", "\"needs a cloud account\"", "why; readers see it at a command that is only shown"),
-    key("setup", "\"kubectl create ns shop\"", "commands that run before them, unseen, in the project's folder"),
-    key("values", "#{ \"<pod>\": \"web\" }", "placeholders in them, with their values"),
-    key("continues", "\"labs/01.md\"", "the page whose cluster, files and variables these pages start with"),
+    key("pages", "[\"labs/01-*\"]", "the lessons or folders to which the rule applies (default: all)"),
+    key(
+        "heading",
+        "[\"Cleanup\", \"Bonus*\"]",
+        "limits the rule to the sections with these [headings](course.md#patterns)",
+    ),
+    key("command", "[\"brew install\"]", "limits the rule to the commands that begin with these words"),
+    key(
+        "run",
+        "\"show\"",
+        "[how the commands run](course.md#what-a-rule-does): `show`, `last`, `fork` or `background`",
+    ),
+    key("fails", "true", "the commands are expected to fail"),
+    key(
+        "replace",
+        "\"kubectl cordon -l pool=web\"",
+        "the command line that runs, and is shown, instead of each command",
+    ),
+    key("reason", "\"needs a cloud account\"", "why a command is only shown or is replaced; students see this text"),
+    key("setup", "\"kubectl create ns shop\"", "hidden commands that run first, in the project's folder"),
+    key("values", "#{ \"<pod>\": \"web\" }", "values for the placeholders in the commands"),
+    key("continues", "\"labs/01.md\"", "the lesson with whose cluster, files and variables these lessons start"),
 ];
 
 const TEST: &[Key] = &[
@@ -383,6 +400,7 @@ const TYPES: &[(&str, Type)] = &[
     ("course.rules.command", Type::Texts),
     ("course.rules.run", Type::Text),
     ("course.rules.fails", Type::Boolean),
+    ("course.rules.replace", Type::Text),
     ("course.rules.reason", Type::Text),
     ("course.rules.setup", Type::Texts),
     ("course.rules.values", Type::Table),
