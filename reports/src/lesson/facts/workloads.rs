@@ -78,8 +78,8 @@ pub(in crate::lesson) struct Pod {
 #[derive(Clone, Debug, Default)]
 pub(in crate::lesson) struct Incidents {
     pub restarts: Vec<u64>,
-    /// The message of the last attempt to schedule it, if that has failed.
-    pub unschedulable: Option<Arc<str>>,
+    /// The messages of failed attempts to schedule it, each with the time at which it first came.
+    pub unschedulable: Vec<(u64, Arc<str>)>,
     /// How many nodes fitted, and how many there were.
     pub fit: Option<(u32, u32)>,
     /// When and why its kubelet evicted or rejected it, or the scheduler preempted it.
@@ -422,7 +422,8 @@ impl Reader {
             }
             What::Schedule(scheduling) => self.note(key, |incidents| match scheduling.node {
                 Some(_) => incidents.fit = scheduling.explanation.as_ref().map(|why| (why.fitting, why.nodes)),
-                None => incidents.unschedulable = Some(scheduling.message.clone()),
+                None if incidents.unschedulable.last().is_some_and(|(_, last)| *last == scheduling.message) => {}
+                None => incidents.unschedulable.push((at, scheduling.message.clone())),
             }),
             What::Event { reason, message, .. }
                 if matches!(&**reason, "Evicted" | "Preempted") || reason.starts_with("OutOf") =>

@@ -333,7 +333,7 @@ impl Hit<'_> {
         // A pod that fits no node, or whose image does not exist, would wait without the outage, too.
         short.retain(|(_, workload, wait)| {
             let has_own_reason = |pod: &Pod| {
-                pod.node.is_none() && pod.incidents.unschedulable.is_some()
+                pod.node.is_none() && !pod.incidents.unschedulable.is_empty()
                     || pod.without_image().is_some() && !self.is_registry()
             };
             let is_open = wait.1 >= self.asked.1;

@@ -90,7 +90,7 @@ fn with_back_offs(all: &[BackOff], period: Period) -> String {
 fn filtered(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> {
     let pod = workload.pods.iter().find(|pod| workload.kind == Kind::Pod && within(pod.life().0, period))?;
     let (fitting, nodes) =
-        pod.incidents.fit.filter(|(fitting, nodes)| fitting < nodes && pod.incidents.unschedulable.is_none())?;
+        pod.incidents.fit.filter(|(fitting, nodes)| fitting < nodes && pod.incidents.unschedulable.is_empty())?;
     let fit = if fitting == 1 { "fits" } else { "fit" };
     let is_cordoned =
         |node: &&Component| node.bars.iter().any(|bar| bar.meaning == CORDONED && within(pod.life().0, bar.period));
@@ -105,10 +105,8 @@ fn filtered(facts: &Facts, workload: &Workload, period: Period) -> Option<Findin
 
 /// Pods for which the scheduler found no node.
 fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding> {
-    let waits = workload
-        .pods
-        .iter()
-        .filter_map(|pod| Some((pod.first(State::Pending)?, pod.incidents.unschedulable.as_ref()?, pod)));
+    let waits =
+        workload.pods.iter().filter_map(|pod| Some((pod.first(State::Pending)?, find_main_message(pod, period)?, pod)));
     let waits: Vec<_> =
         waits.filter(|(wait, ..)| wait.1 - wait.0 >= SECOND / 2 && wait.0 < period.1 && wait.1 > period.0).collect();
     let mut still: Vec<_> = waits.iter().filter(|(wait, ..)| wait.1 >= period.1).collect();
@@ -135,6 +133,15 @@ fn unschedulable(facts: &Facts, workload: &Workload, period: Period) -> Option<F
         reasons(message)
     );
     Some(Finding::new(text, 55, Topic::Scheduling, *wait).measured())
+}
+
+/// The scheduler's message that held longest while a pod waited in a period. The last one may be about its deletion.
+fn find_main_message(pod: &Pod, period: Period) -> Option<&str> {
+    let (messages, end) = (&pod.incidents.unschedulable, pod.first(State::Pending)?.1.min(period.1));
+    let ends = messages.iter().skip(1).map(|(at, _)| *at).chain([end]);
+    let length = |start: u64, next: u64| next.min(end).saturating_sub(start.max(period.0));
+    let longest = messages.iter().zip(ends).max_by_key(|((start, _), next)| length(*start, *next));
+    longest.map(|((_, message), _)| &**message)
 }
 
 /// `, until kubectl label`, if a command came just before the end of a wait.

@@ -409,7 +409,7 @@ fn bar(pod: &Pod, period: Period, state: State) -> Bar {
     }
 
     match (state, &incidents.rejected) {
-        (State::Pending, _) if incidents.unschedulable.is_some() => bar.labelled("pending: no node fits"),
+        (State::Pending, _) if !incidents.unschedulable.is_empty() => bar.labelled("pending: no node fits"),
         (State::Creating, _) if initializes() => bar.labelled("init containers run").labelled("init"),
         (State::Creating, _) if incidents.attach_failed || incidents.mount_failed => {
             bar.labelled("creating: waits for a volume")
