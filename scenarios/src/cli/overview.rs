@@ -33,7 +33,7 @@ const MAIN_OPTIONS: [(&str, &str); 16] = [
     ("test", "update review filter seeds report output strict"),
     ("serve", "bare kubeconfig port speed record controller"),
     ("chart", "run kind title from to of size output"),
-    ("book", "out title live record-programs strict"),
+    ("book", "out title converge live record-programs strict"),
     ("why", "namespace scheduling as json run output"),
     ("sweep", "set scheduler seeds compare jobs out json"),
     ("explore", "runs wall-time set json out controller setup"),

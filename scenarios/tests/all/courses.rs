@@ -6,11 +6,11 @@ use script::console::{Console, Input, Record, Start};
 use crate::folder::Folder;
 
 /// A page with a block below each heading.
-fn page(sections: &[(&str, &str)]) -> String {
+pub fn page(sections: &[(&str, &str)]) -> String {
     sections.iter().map(|(heading, commands)| format!("## {heading}\n\n```sh\n{commands}\n```\n\n")).collect()
 }
 
-fn course(rules: &str, sections: &[(&str, &str)]) -> Folder {
+pub fn course(rules: &str, sections: &[(&str, &str)]) -> Folder {
     let folder = Folder::outside_of_repositories();
     folder.write("wavetank.toml", &format!("[course]\nchapters = \"*.md\"\nrules = [\n{rules}\n]\n"));
     folder.write("a.md", &page(sections));
@@ -99,6 +99,7 @@ fn wrong_rules_are_reported_with_their_lines() {
         (r#"{ pages = "b.md", run = "show" }"#, 0, "the page \"b.md\" matches nothing"),
         (r#"{ values = { "<x>" = "1" } }"#, 0, "the placeholder \"<x>\" matches nothing"),
         (r#"{ heading = "Steps" }"#, 2, "has no effect"),
+        (r#"{ replace = "true" }"#, 2, "`replace` needs a command"),
         (r#"{ run = "skip" }"#, 2, "`run` cannot be \"skip\""),
         (r#"{ pages = "a.md", continues = "a.md" }"#, 2, "in a circle"),
         (r#"{ pages = "a.md", continues = "b.md" }"#, 2, "cannot continue b.md"),
@@ -144,7 +145,7 @@ fn the_page_is_not_blamed_for_what_only_a_reader_does() {
     for (prose, commands, doubt) in [
         ("Run `kubectl apply -f web.yaml` first.", "kubectl get pod web".to_owned(), "line 1 was not typed"),
         ("", "touch a.yaml\nvi a.yaml\nkubectl get pod web".to_owned(), "a reader edits a file"),
-        ("", "ansible-playbook site.yml\nkubectl get pod web".to_owned(), "did not run as for a reader"),
+        ("", "ansible-playbook site.yml\nkubectl get pod web".to_owned(), "did not run in the simulation"),
         ("", format!("helm install web ./chart\n{service}\n{request}"), "selects no pod; line 6 did not run"),
         ("", format!("{service}\nkubectl edit svc web\n{request}:8080"), "a reader edits it in line 7"),
     ] {
@@ -211,7 +212,9 @@ fn a_left_out_command_may_change_the_namespace_or_write_a_file() {
         ("aws s3 sync s3://course .", "kubectl apply -f web.yaml"),
     ] {
         let rule = format!(r#"{{ command = "{first}", run = "show" }}"#);
-        course(&rule, &[("Steps", &format!("{first}\n{rest}"))]).run("book").says("line 4 did not run as for a reader");
+        course(&rule, &[("Steps", &format!("{first}\n{rest}"))])
+            .run("book")
+            .says("line 4 did not run in the simulation");
         course("", &[("Steps", rest)]).run("book").says("page error 1");
     }
 }
@@ -274,7 +277,7 @@ fn the_page_is_not_blamed_for_what_works_for_a_reader() {
 
     let folder = course("", &[("Begin", "kubectl create namespace shop")]);
     folder.write("b.md", &page(&[("Go on", "kubectl create configmap prices -n shop")]));
-    folder.run("book").says("needs setting: `shop` comes from the chapter a; set `continues`");
+    folder.run("book").says("needs setting: `shop` comes from the lesson a; set `continues`");
 }
 
 #[test]

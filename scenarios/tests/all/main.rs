@@ -18,6 +18,7 @@ mod command_line;
 mod container_life;
 mod controller_errors;
 #[cfg(unix)]
+mod converging;
 mod copies;
 mod courses;
 mod derived_clusters;

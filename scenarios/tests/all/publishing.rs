@@ -26,7 +26,7 @@ fn a_page_becomes_a_site_whose_links_lead_to_files() {
     let sections: Vec<&str> = page.split("<h2 ").skip(1).collect();
     let has = |part: &str| sections.iter().map(|section| section.contains(part)).collect::<Vec<_>>();
     assert_eq!([has("<picture>"), has("run.html#t=")], [[true, true, false]; 2]);
-    assert_eq!([has("<b>Failed</b>"), has("The text expects")], [[false, true, false]; 2]);
+    assert_eq!([has("<summary>Failed</summary>"), has("The text expects")], [[false, true, false], [false; 3]]);
     let named = ["href=\"", "src=\"", "srcset=\""].into_iter().flat_map(|before| page.split(before).skip(1));
     let files =
         named.filter_map(|rest| rest.split(['"', '#']).next()).filter(|url| !url.is_empty() && !url.contains(':'));
@@ -58,7 +58,7 @@ fn folders_of_a_course_are_its_chapters() {
     );
     assert!(folder.read("course/site/nodes.html").contains("node/kind-worker"));
     folder.run("book none").ends(2).prints_error("there is no file or folder none");
-    folder.run("book course/site/style.css").ends(2).prints_error("neither a page");
+    folder.run("book course/site/style.css").ends(2).prints_error("neither a lesson");
 }
 
 #[test]

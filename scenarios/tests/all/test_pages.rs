@@ -7,7 +7,7 @@ fn a_page_is_held_against_its_own_outputs() {
     let folder = Folder::outside_of_repositories();
     folder.write("a.md", "```console\n$ kubectl create ns shop\nnamespace/stop created\n```\n");
     let tested = folder.run("test a.md").ends(1);
-    tested.says("the page shows  namespace/stop created").says("the run printed namespace/shop created");
+    tested.says("the lesson shows  namespace/stop created").says("the run printed   namespace/shop created");
 
     assert_is_updated_once(&folder, "a.md");
     assert!(folder.read("a.md").contains("$ kubectl create ns shop\nnamespace/shop created\n"));
@@ -59,7 +59,7 @@ fn assert_is_updated_once(folder: &Folder, path: &str) {
 fn the_output_of_a_whole_block_differs_at_its_wrong_line() {
     let folder = Folder::outside_of_repositories();
     folder.write("a.md", "```sh\necho one\necho two\n```\n\nOutput:\n\n```text\none\ntoo\n```\n");
-    folder.run("test a.md").ends(1).says("the page shows  too").says("the run printed two");
+    folder.run("test a.md").ends(1).says("the lesson shows  too").says("the run printed   two");
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn what_update_writes_below_a_block_passes() {
 
     let updated = folder.read("lab.md");
     folder.write("lab.md", &updated.replace("successfully", "never"));
-    folder.run("test lab.md").ends(1).says("the page shows  deployment \"web\" never rolled out");
+    folder.run("test lab.md").ends(1).says("the lesson shows  deployment \"web\" never rolled out");
 
     let error = "Error from server (NotFound): pods \"a\" not found";
     folder.write("lab.md", &updated.replace(error, "..."));

@@ -1,10 +1,8 @@
-//! What a site has from `[course]` in its project's file, and the draft of further rules.
+//! What a site has from `[course]` in its project's file.
 
 use std::path::{Path, PathBuf};
 
-use ::book::draft;
-use ::book::site::Site;
-use inputs::files::{PROJECT_FILE, UserFiles, common_folder};
+use inputs::files::UserFiles;
 use script::page::unmatched_rules;
 use simulation::project::{ProjectError, ProjectFile};
 
@@ -26,24 +24,4 @@ pub(in crate::cli) fn warn_of_unmatched_rules<'a>(pages: impl IntoIterator<Item 
             write_stderr(&format!("warning: {warning}"));
         }
     }
-}
-
-/// The draft, and the file to which it belongs: the project's, or a new one above all chapters.
-pub(super) fn draft(site: &Site, project: &ProjectFile) -> Option<(String, PathBuf)> {
-    let files = UserFiles::real();
-    let here = files.resolved(Path::new("."));
-    let sources: Vec<PathBuf> = site.chapters.iter().map(|chapter| files.resolved(&chapter.source)).collect();
-    let common = common_folder(sources.first()?.parent()?, &sources);
-    let new_root = if common.starts_with(&here) {
-        files.repository(common).filter(|it| it.starts_with(&here)).unwrap_or(&here)
-    } else {
-        common
-    };
-    let root = files.project_root(&project.course_folder().path.join(".")).unwrap_or_else(|| new_root.to_owned());
-
-    let pages = sources.iter().zip(&site.chapters).filter_map(|(source, chapter)| {
-        Some((source.strip_prefix(&root).ok()?.to_string_lossy().replace('\\', "/"), &chapter.lesson))
-    });
-    let text = draft::text(&Vec::from_iter(pages), project.has_course())?;
-    Some((text, root.strip_prefix(&here).unwrap_or(&root).join(PROJECT_FILE)))
 }

@@ -1,23 +1,28 @@
 //! `wavetank book PATH… --out DIR`: a static site of pages and scripts, which works offline and without JavaScript.
 
 pub(super) mod course;
+mod drafting;
 mod live;
 pub(super) mod sources;
 
 use std::path::{Path, PathBuf};
 
+use ::book::attempt::Attempt;
+use ::book::draft::{Draft, Remedies, list_decisions};
 use ::book::figures::figures;
+use ::book::findings::findings;
 use ::book::site::{Chapter, Overview, Site};
-use ::book::{draft, earlier, pictures, review};
+use ::book::{corrections, draft, earlier, pictures, review};
 use artifacts::charts::Drawings;
 use artifacts::lesson::Lesson;
 use artifacts::{Charts, Output, Place, Source, run_page};
 use clap::Args;
 use figures::chart_request::Sections;
-use inputs::files::{InputRecord, UserFiles};
+use inputs::files::{InputRecord, PROJECT_FILE, UserFiles};
 use script::page::is_scenario;
-use script::{Interrupt, Run, Script, Unwatched};
+use script::{Interrupt, Options, Run, Script, Unwatched};
 
+use self::drafting::{Drafting, read_attempt, shorten};
 use self::sources::Found;
 use super::error::{CommandError, CommandResult};
 use super::page::has_nothing_to_run;
@@ -25,42 +30,67 @@ use super::record_programs::RecordPrograms;
 use super::run::{CommonArgs, profile};
 use super::{FINE, print, signals, terminal, write_stderr};
 
-/// Make a web site of pages and scripts
+/// Build a course's web site from lessons, with their outputs and charts
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Each page and script is run. Its web page has its text, each output below its command, and for each section a chart and a link \
-to that moment of the run. What follows a paragraph that begins with \"Predict\" is hidden until the reader opens it.
+wavetank runs each lesson and script, and writes a web page for it: your text, the output below each command, and a \
+chart for each section. Output that follows a paragraph beginning with \"Predict\" is hidden until the reader opens it.
 
-Failures are printed under their first cause, and review.html shows them. wavetank.draft.toml has rules for [course] in \
-wavetank.toml that would fix them without changing the pages.
+Three files in the site are only for you. review.html lists the failures, the differences and the assumptions. \
+wavetank.draft.toml has rules for wavetank.toml that fix failures without changing the lessons. corrections.patch \
+corrects errors in the lessons.
 
 Examples:
   wavetank book lab.md                         then open site/index.html
+  wavetank book my-course --converge           find settings that make more commands succeed
   wavetank book lab.md --live                  then serve it: `python3 -m http.server -d site`
   wavetank book my-course --out public --title \"Kubernetes under the hood\"")]
 pub(super) struct BookArgs {
-    /// Pages (*.md) and scripts (*.rhai), or folders with them [default: the chapters in wavetank.toml]
+    /// Lessons (*.md) and scripts (*.rhai), or folders with them [default: `chapters` in wavetank.toml]
     #[arg(value_name = "PATH")]
     paths: Vec<PathBuf>,
-    /// Folder of the site; files of an earlier one are replaced, all others are kept [default: site]
+    /// Folder for the site. The files of an earlier site are replaced, and other files are kept [default: site]
     #[arg(long, short_alias = 'o', value_name = "DIR")]
     out: Option<PathBuf>,
     /// Title of the site [default: from wavetank.toml, or the name of the folder]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
-    /// Let readers edit and run the blocks and exercises, on a cluster in their browser
+    /// Find settings for wavetank.toml that make more commands succeed, build the site with them, and list what only
+    /// you can decide. Your files do not change: the settings go to wavetank.draft.toml in the site
+    #[arg(long, conflicts_with = "record_programs")]
+    converge: bool,
+    /// Let readers edit and run the commands and exercises on a simulated cluster in their browser
     #[arg(long)]
     live: bool,
-    /// With --live: the folder with the simulator for browsers [default: the one that came with the program]
+    /// With --live: the folder with the simulator for browsers [default: the folder that came with wavetank]
     #[arg(long, value_name = "DIR", requires = "live")]
     browser_files: Option<PathBuf>,
-    /// Latency profile, instead of the scripts': laptop, production or slow-disk
+    /// Latency profile that overrides the one in the scripts: laptop, production or slow-disk
     #[arg(long, value_name = "NAME", value_parser = profile)]
     profile: Option<String>,
     #[command(flatten)]
     programs: RecordPrograms,
     #[command(flatten)]
     common: CommonArgs,
+}
+
+impl BookArgs {
+    fn read_options(&self, script: &Script, interrupt: &Interrupt) -> Result<Options, CommandError> {
+        let mut options = self.common.options(script.is_page())?;
+        options.overrides.profile.clone_from(&self.profile);
+        options.overrides.for_page = true;
+        options.interrupt = interrupt.clone();
+        Ok(options)
+    }
+}
+
+/// A lesson or script that has run.
+struct Made {
+    chapter: Chapter,
+    attempt: Attempt,
+    exit_code: u8,
+    /// A line for each failed expectation.
+    failed: String,
 }
 
 /// The files written.
@@ -76,8 +106,8 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     let place = Place::folder(out.clone());
     place.check()?;
     if args.paths.is_empty() && project.chapters()?.is_empty() {
-        return Err(CommandError::user("no page is named")
-            .with_hint("name a PATH, or list `chapters` below [course] in wavetank.toml"));
+        return Err(CommandError::user("name the lessons to publish")
+            .with_hint("type `wavetank book lesson.md` or `wavetank book FOLDER`, or list `chapters` below [course] in wavetank.toml"));
     }
     let paths = if args.paths.is_empty() { vec![project.course_folder().path.join(".")] } else { args.paths.clone() };
     let sources = sources::find(&paths)?;
@@ -86,37 +116,52 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     let is_one_page = matches!(&args.paths[..], [path] if path.is_file() || is_scenario(&UserFiles::real(), path))
         && args.title.is_none();
     let title = args.title.as_deref().or(project.course_title()).map(str::to_owned);
-    let title = title.or_else(|| folder_name(paths.first()?)).unwrap_or_default();
-    let mut site = Site { title, chapters: Vec::new(), is_one_page };
+    let title = title.or_else(|| folder_name(&paths)).unwrap_or_default();
+    let mut site = Site { title, is_one_page, ..Site::default() };
     let mut code = FINE;
     let interrupt = signals::catch()?;
+    let drafting = Drafting::new(args, &sources, &project, &interrupt);
+    let converged = args.converge.then(|| drafting.converge(&out)).transpose()?;
+    let tried = converged.as_ref().and_then(|draft| draft.write_text(&drafting.course));
+    let user_files = drafting.append_to_project(tried.as_deref().unwrap_or(""));
+
+    let mut attempts = Vec::new();
     for source in &sources {
-        let made = panics::contain(|| chapter(args, source, &interrupt));
+        let made = panics::contain(|| chapter(args, &user_files, source, &interrupt));
         if let Some(signal) = interrupt.signal() {
             write_stderr(
-                "interrupted: writing the site with the chapters that are done; earlier pages of the others stay",
+                "interrupted: writing the site with the lessons that are done; the earlier web pages of the others stay",
             );
             code = signals::exit_code(signal);
             break;
         }
-        let (mut chapter, worst, failed) = match made {
+        let Made { mut chapter, mut attempt, exit_code: worst, failed } = match made {
             Ok(made) => made?,
             Err(crash) => {
                 code = CommandError::from(crash).report();
                 print(&format!("{:<14}{}\n", "left out", source.path.display()));
+                attempts.push(Attempt::default());
                 continue;
             }
         };
-        earlier::correct_causes(&mut chapter.lesson, &site.chapters);
+        earlier::correct_causes(&mut chapter.lesson, &attempts);
+        attempt.lesson.clone_from(&chapter.lesson);
+        attempts.push(attempt);
         code = code.max(worst);
-        let state = match review::findings(&chapter.lesson).any(|finding| finding.is_problem()) {
+        let state = match findings(&chapter.lesson).any(|finding| finding.is_problem()) {
             _ if worst != FINE => "with errors",
             true => "with problems",
             false => "done",
         };
-        print(&format!("{state:<14}{}\n{failed}{}", source.path.display(), review::text(&chapter.lesson)));
+        // After --converge, the decisions at the end stand for the details, which the review page has.
+        let details = if args.converge { String::new() } else { review::text(&chapter.lesson) };
+        print(&format!("{state:<14}{}\n{failed}{}", source.path.display(), details));
         site.chapters.push(chapter);
     }
+    let draft = advise_author(&mut site, (&drafting, &user_files), &sources, &attempts, converged);
+    code = interrupt.signal().map_or(code, signals::exit_code);
+    let drafted = draft.write_text(&drafting.course);
+
     let mut output = Output::open(&place, BOOK)?;
     let mut files = site.files();
     if ::book::diagrams::stay_text_in(&files) {
@@ -125,8 +170,8 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
              help: install wavetank's wheel or archive, or install npm and build again with WAVETANK_MERMAID=npm",
         );
     }
-    let drafted = course::draft(&site, &project);
-    files.extend(drafted.iter().map(|(text, _)| (draft::FILE.to_owned(), text.clone().into_bytes())));
+    files.extend(drafted.iter().map(|text| (draft::FILE.to_owned(), text.clone().into_bytes())));
+    files.extend((!site.patch.is_empty()).then(|| (corrections::FILE.to_owned(), site.patch.clone().into_bytes())));
     if site.chapters.len() < sources.len() {
         output.keep_earlier();
     }
@@ -144,47 +189,80 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     if let Some(name) = site.review_file() {
         print(&format!("to review     {}\n", out.join(name).display()));
     }
-    if let Some((_, target)) = drafted {
-        print(&format!("drafted       {}, to append to {}\n", out.join(draft::FILE).display(), target.display()));
+    if drafted.is_some() {
+        let (file, target) = (out.join(draft::FILE), shorten(&drafting.root.join(PROJECT_FILE)));
+        let used = if tried.is_some() { "; the site was built with it" } else { "" };
+        print(&format!("drafted       {}, to append to {}{used}\n", file.display(), target.display()));
+    }
+    if !site.patch.is_empty() {
+        let (file, root) = (out.join(corrections::FILE), shorten(&drafting.root));
+        let place = if root.as_os_str().is_empty() { String::new() } else { format!(" in {}", root.display()) };
+        print(&format!("corrections   {}, to apply with `git apply`{place}\n", file.display()));
+    }
+    if args.converge && !site.decisions.is_empty() {
+        print("\nWhat only you can decide:\n");
+        site.decisions.iter().for_each(|decisions| print(&review::write_decisions(decisions)));
     }
     let has_assumptions = site.chapters.iter().any(|chapter| !chapter.lesson.assumed.is_empty());
     Ok(args.common.strict.exit_code(terminal::report(&written).max(code), has_assumptions))
 }
 
-/// The name of a folder, or of the one in which a file is.
-fn folder_name(path: &Path) -> Option<String> {
-    let path = path.canonicalize().ok()?;
-    let folder = if path.is_dir() { &path } else { path.parent()? };
+/// Gives the site its patch and its decisions, and returns the draft with the choices for the latter.
+fn advise_author(
+    site: &mut Site,
+    (drafting, files): (&Drafting<'_>, &UserFiles),
+    sources: &[Found],
+    attempts: &[Attempt],
+    converged: Option<Draft>,
+) -> Draft {
+    let remedies = if converged.is_some() { Remedies::Tried } else { Remedies::Drafted };
+    let mut draft = converged.unwrap_or_else(|| Draft::guess(&drafting.course, attempts));
+    draft.comment_out_invalid(&drafting.course, |text| drafting.can_append(text));
+    let mut all_corrections = Vec::new();
+    for (place, (attempt, source)) in attempts.iter().zip(sources).enumerate() {
+        let mut confirmed = corrections::try_corrections(files, attempt, |files| drafting.try_lesson(files, place));
+        confirmed.retain(|_| drafting.course.members[place].is_lesson);
+        let decisions = list_decisions(attempt, &shorten(&source.path).to_string_lossy(), &confirmed, remedies);
+        draft.add_choices(place, &decisions);
+        site.decisions.extend((!decisions.is_empty()).then_some(decisions));
+        all_corrections.extend(confirmed);
+    }
+    site.patch = corrections::write_patch(files, &all_corrections, &drafting.root);
+    draft
+}
+
+/// The name of the nearest folder that contains all paths.
+fn folder_name(paths: &[PathBuf]) -> Option<String> {
+    let paths: Vec<PathBuf> = paths.iter().filter_map(|path| path.canonicalize().ok()).collect();
+    let folder = paths.first()?.ancestors().find(|it| it.is_dir() && paths.iter().all(|path| path.starts_with(it)))?;
     Some(folder.file_name()?.to_string_lossy().into_owned())
 }
 
-/// Runs a page or script; returns it with the exit code of the run, and lines for its failed expectations.
-fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Chapter, u8, String), CommandError> {
-    let script = Script::load(&UserFiles::real(), &source.path)?;
+/// Runs a lesson or script.
+fn chapter(args: &BookArgs, files: &UserFiles, source: &Found, interrupt: &Interrupt) -> Result<Made, CommandError> {
+    let script = Script::load(files, &source.path)?;
     let record = InputRecord::default();
-    let files = UserFiles::real().recorded_in(&record);
+    let files = files.clone().recorded_in(&record);
     let name = source.name.as_deref().unwrap_or(script.stem());
-    let mut options = args.common.options(script.is_page())?;
-    options.overrides.profile.clone_from(&args.profile);
-    options.overrides.for_page = true;
-    options.interrupt = interrupt.clone();
+    let options = args.read_options(&script, interrupt)?;
     let runs = !script.is_page() || !has_nothing_to_run(&script.text);
     if runs {
         args.programs.record(&script, &options)?;
     }
     let run = runs.then(|| script::run_with(&files, &script, &options, Box::new(Unwatched)));
-    let mut lesson = match &run {
+    let lesson = match &run {
         Some(run) if run.page.is_some() || !script.is_page() => Lesson::of(run, name, &script.name),
         _ => Lesson::of_prose(&script.text, name, &script.name),
     };
-    if let Some(page) = run.as_ref().and_then(|run| run.page.as_ref()) {
-        lesson.add_causes(page);
-    }
+    let attempt = run.as_ref().map(|run| read_attempt(run, lesson.clone(), &script));
+    let lesson = attempt.as_ref().map_or(lesson, |attempt| attempt.lesson.clone());
     let (pictures, warnings) = pictures::find(&lesson, &script.folder, run.as_ref());
     warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let (source, overviews) = (source.path.clone(), Vec::new());
     let mut chapter = Chapter { lesson, source, figures: Vec::new(), pictures, viewer: None, overviews, bundle: None };
-    let Some(run) = run else { return Ok((chapter, FINE, String::new())) };
+    let Some((run, attempt)) = run.zip(attempt) else {
+        return Ok(Made { chapter, attempt: Attempt::default(), exit_code: FINE, failed: String::new() });
+    };
     if !run.reports.is_empty() {
         CommandError::of_script(&run.reports, false).report();
     }
@@ -203,7 +281,7 @@ fn chapter(args: &BookArgs, source: &Found, interrupt: &Interrupt) -> Result<(Ch
     }
     let failed =
         run.checks.failed.iter().map(|check| review::line("failed", &format!("{}: {}", check.place, check.message)));
-    Ok((chapter, run.exit_code(), failed.collect()))
+    Ok(Made { chapter, attempt, exit_code: run.exit_code(), failed: failed.collect() })
 }
 
 /// The timeline of a run in both themes, and the resilience chart of a run with faults.

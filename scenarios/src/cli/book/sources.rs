@@ -9,7 +9,7 @@ use script::page::{Form, is_page, is_scenario};
 
 use super::super::error::CommandError;
 use super::super::folder::entries;
-use super::super::mix_ups::hints_for_manifests;
+use super::super::mix_ups::{hint_for_missing, hints_for_manifests};
 use super::super::write_stderr;
 use super::course::project_of;
 
@@ -33,17 +33,18 @@ pub(in crate::cli) fn find(paths: &[PathBuf]) -> Result<Vec<Found>, CommandError
                 walk(&UserFiles::real().of_script(path, true).folder(path), Path::new(""), &mut found)?;
             }
         } else if !path.exists() {
-            return Err(CommandError::user(format!("there is no file or folder {}", path.display())));
+            let message = format!("there is no file or folder {}", path.display());
+            return Err(CommandError::user(message).with_hints(hint_for_missing(path)));
         } else if is_source(path) {
             let folder = path.canonicalize().ok().and_then(|path| Some(path.parent()?.file_name()?.to_owned()));
             let name = folder.filter(|_| is_index(path)).map(|folder| folder.to_string_lossy().into_owned());
             found.push(Found { path: path.clone(), name });
         } else {
-            let message = format!("{} is neither a page (*.md) nor a script (*.rhai)", path.display());
+            let message = format!("{} is neither a lesson (*.md) nor a script (*.rhai)", path.display());
             return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
         }
         if found.len() == before {
-            let message = format!("there is no page (*.md) or script (*.rhai) in {}", path.display());
+            let message = format!("there is no lesson (*.md) or script (*.rhai) in {}", path.display());
             return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
         }
     }

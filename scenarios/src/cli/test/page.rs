@@ -48,14 +48,15 @@ pub(super) fn differences(run: &PageRun, page_name: &str) -> Option<Failure> {
 fn problems(run: &PageRun, number: usize, command: &Command, comparison: Option<&Comparison>) -> Vec<String> {
     let Some(outcome) = run.outcomes.get(&number) else { return Vec::new() };
     let mut lines = Vec::from_iter(outcome.refused_file().map(|why| why.to_string()));
-    if !run.has_whole_output(number, command) {
+    // A command whose output is not compared can still fail.
+    if !run.has_whole_output(number, command) && (!outcome.has_other_output || outcome.skipped.is_some()) {
         return lines;
     }
 
     match (comparison, outcome.exit) {
         (Some(Comparison::Differs { reason, first: (wanted, found) }), _) => {
-            for (what, line) in [("the page shows", wanted), ("the run printed", found)] {
-                lines.push(format!("{what:<16}{}", if line.is_empty() { "nothing there" } else { line }));
+            for (what, line) in [("the lesson shows", wanted), ("the run printed", found)] {
+                lines.push(format!("{what:<18}{}", if line.is_empty() { "nothing there" } else { line }));
             }
             lines.extend(reason.iter().map(ToString::to_string));
         }

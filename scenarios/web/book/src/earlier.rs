@@ -1,16 +1,16 @@
-//! The objects that a chapter needs from the chapters before it.
+//! The objects that a lesson needs from the lessons before it.
 
 use artifacts::lesson::Lesson;
 use script::page::causes::{Owner, Remedy, says_created};
 
-use crate::site::Chapter;
+use crate::attempt::Attempt;
 
-/// Takes the blame from a lesson for each missing object that a reader has from an earlier chapter.
-pub fn correct_causes(lesson: &mut Lesson, earlier: &[Chapter]) {
+/// Takes the blame from a lesson for each missing object that a reader has from an earlier lesson.
+pub fn correct_causes(lesson: &mut Lesson, earlier: &[Attempt]) {
     for cause in lesson.commands_mut().filter_map(|command| command.cause.as_mut()) {
         let Some(remedy @ Remedy::Continue { name, .. }) = &cause.remedy else { continue };
-        let Some(chapter) = earlier.iter().rfind(|chapter| leaves(&chapter.lesson, remedy)) else { continue };
-        cause.text = format!("`{name}` comes from the chapter {}; set `continues`", chapter.lesson.name);
+        let Some(source) = earlier.iter().rfind(|attempt| leaves(&attempt.lesson, remedy)) else { continue };
+        cause.text = format!("`{name}` comes from the lesson {}; set `continues`", source.lesson.name);
         cause.owner = Owner::Setting;
     }
 }
@@ -18,10 +18,23 @@ pub fn correct_causes(lesson: &mut Lesson, earlier: &[Chapter]) {
 /// Whether the object that a remedy is about exists at the end of a lesson.
 pub(crate) fn leaves(lesson: &Lesson, remedy: &Remedy) -> bool {
     let Remedy::Continue { kind, name } = remedy else { return false };
-    let deleted = format!("\"{name}\" deleted");
-    let deletes =
-        |line: &str| line.contains(&deleted) || line.starts_with("namespace \"") && line.ends_with(" deleted");
-    lesson.commands().fold(false, |exists, command| {
-        says_created(&command.output, kind, name) || exists && !command.output.lines().any(deletes)
-    })
+    list_leftovers(lesson, Vec::new()).iter().any(|created| says_created(created, kind, name))
+}
+
+/// The objects that exist at the end of a lesson that began with `objects`, each as kubectl announced it:
+/// `deployment.apps/web created`. The deletion of a namespace is taken to delete all of them.
+pub(crate) fn list_leftovers(lesson: &Lesson, mut objects: Vec<String>) -> Vec<String> {
+    // A cleanup may have run last, wherever the lesson has it.
+    let mut commands = Vec::from_iter(lesson.commands());
+    commands.sort_by_key(|command| command.at);
+    for line in commands.iter().flat_map(|command| command.output.lines()) {
+        let deleted = line.split_once("\" deleted").and_then(|(object, _)| object.split_once(" \""));
+        match deleted {
+            Some(("namespace", _)) => objects.clear(),
+            Some((kind, name)) => objects.retain(|object| *object != format!("{kind}/{name} created")),
+            None if line.ends_with(" created") && line.contains('/') => objects.push(line.to_owned()),
+            None => {}
+        }
+    }
+    objects
 }

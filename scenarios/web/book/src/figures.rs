@@ -11,6 +11,7 @@ use crate::sections::sections;
 pub struct Figure {
     /// Place of the section in its lesson.
     pub(crate) section: usize,
+    pub(crate) title: String,
     /// Alternative text.
     pub(crate) text: String,
     /// The one for all other screens is the last.
@@ -49,13 +50,13 @@ pub fn figures(
         let in_fork = section.in_fork.filter(|(number, _)| Some(*number) == fork).map(|(_, time)| time);
         let time = if fork.is_some() { in_fork } else { section.time };
         let Some(time) = time.filter(|_| !has_own) else { continue };
-        let mut figure = Figure { section: place, text: String::new(), variants: Vec::new() };
+        let mut figure = Figure { section: place, title: String::new(), text: String::new(), variants: Vec::new() };
         for (ending, media, size, is_dark) in VARIANTS {
             let theme = if is_dark { theme.darkened() } else { theme.clone() };
             let Some(scene) = charts.scene(time.start, time.end, size, &theme) else { break };
             let size = (scene.width.ceil() as u32, scene.height.ceil() as u32);
             figure.variants.push(Variant { ending, media, size, svg: canvas::svg(&scene)? });
-            figure.text = scene.description;
+            (figure.title, figure.text) = (scene.title, scene.description);
         }
         figures.extend((figure.variants.len() == VARIANTS.len()).then_some(figure));
     }

@@ -4,18 +4,22 @@
 //!   answers hidden behind questions; `terminal` – its commands.
 //! * [`live`] – what a site needs besides to run its cluster in the browser.
 //! * [`deck`] – slides; [`markdown`] – a page for site generators.
-//! * [`review`] – what the author should look at; [`draft`] – the rules that would mend it; [`earlier`] – what a
-//!   chapter needs from those before it.
+//! * [`findings`] – what went wrong in a lesson; [`review`] – all that the author should look at.
+//! * [`attempt`] – a run of a lesson, as evidence; [`draft`] – the rules that would mend it; [`earlier`] – what a
+//!   lesson needs from those before it; [`corrections`] – a patch for the lesson.
 //! * `sections` – the sections of a lesson and their times; [`figures`] – a chart for each; [`pictures`] – the author's
 //!   own pictures.
 //! * [`diagrams`] – Mermaid blocks; `solutions` – the sections that are folded.
 //! * `highlight` – colours for code; `prose` – Markdown as plain words; `links` – addresses within a site.
 
+pub mod attempt;
+pub mod corrections;
 pub mod deck;
 pub mod diagrams;
 pub mod draft;
 pub mod earlier;
 pub mod figures;
+pub mod findings;
 mod highlight;
 mod html;
 mod links;

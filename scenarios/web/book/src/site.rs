@@ -7,13 +7,14 @@ use std::path::{Path, PathBuf};
 use artifacts::lesson::{Lesson, Part};
 use wavetank_reports::markup::escaped;
 
+use crate::draft::Decision;
 use crate::figures::Figure;
 use crate::html::{Heading, Html, Piece, convert};
 use crate::links::{self, Known, address};
 use crate::pictures::Picture;
 use crate::prose::{Opening, opening};
 use crate::sections::sections;
-use crate::{diagrams, live, review, terminal};
+use crate::{diagrams, live, review};
 
 /// Levels of headings in the contents of a chapter.
 const LEVELS: u8 = 2;
@@ -39,11 +40,15 @@ pub struct Overview {
     pub pictures: (Vec<u8>, Vec<u8>),
 }
 
+#[derive(Default)]
 pub struct Site {
     pub title: String,
     pub chapters: Vec<Chapter>,
     /// Whether the index is the page of the first chapter, instead of a list.
     pub is_one_page: bool,
+    /// Those of each lesson that has some, for the review page.
+    pub decisions: Vec<Vec<Decision>>,
+    pub patch: String,
 }
 
 /// A chapter as HTML.
@@ -94,7 +99,7 @@ impl Site {
     /// The name of the page with what the author should look at, if there is anything. No other page links to it.
     pub fn review_file(&self) -> Option<String> {
         let mut lessons = self.chapters.iter().map(|chapter| &chapter.lesson);
-        let is_needed = lessons.any(review::is_needed);
+        let is_needed = !self.decisions.is_empty() || lessons.any(review::is_needed);
         let (names, mut name) = (self.names(), "review".to_owned());
         while names.contains(&name) {
             name += "-for-the-author";
@@ -173,15 +178,16 @@ impl Site {
     }
 
     fn review(&self, pages: &[Page<'_>]) -> String {
-        let mut body = String::new();
+        let mut body = review::write_summary(&self.decisions.concat(), &self.patch);
         for (chapter, page) in self.chapters.iter().zip(pages) {
-            let found = review::html(&chapter.lesson, &format!("{}.html", address(page.name)));
+            let found = review::html(&chapter.lesson, &chapter.figures, &format!("{}.html", address(page.name)));
             if !found.is_empty() {
                 let _ = write!(body, "<h2>{}</h2>\n{found}", escaped(&page.opening.title));
             }
         }
-        let introduction = "<h1>For the author</h1>\n<p>Failures under their first cause, and what the text expects \
-                            beside what happened. No page of the site links to this one.</p>\n";
+        let introduction = "<h1>For the author</h1>\n<p>This page lists the failures under their first cause, compares \
+                            the text with the run, and says what the simulator assumed. No page of the site links \
+                            here.</p>\n";
         frame("For the author", &format!("<main class=\"page wide\">\n{introduction}{body}</main>\n"))
     }
 }
@@ -242,18 +248,8 @@ impl Chapter {
     /// What follows the author's text.
     fn ending(&self, name: &str) -> String {
         let mut out = String::new();
-        if let Some(error) = &self.lesson.error {
-            let _ = writeln!(out, "<p class=\"note failed\"><b>The run has stopped</b> {}</p>", terminal::code(error));
-        }
-        if !self.lesson.assumed.is_empty() {
-            let items: String = self
-                .lesson
-                .assumed_for_readers()
-                .iter()
-                .map(|it| format!("<li>{}</li>\n", terminal::code(it)))
-                .collect();
-            let heading = "<h2 id=\"what-the-simulator-assumed\">What the simulator assumed</h2>";
-            let _ = writeln!(out, "{heading}\n<ul>\n{items}</ul>");
+        if self.lesson.error.is_some() {
+            out += "<p class=\"note failed\"><b>Incomplete</b> The simulation stopped before the end of this lesson.</p>\n";
         }
         let name = address(name);
         let viewer = self.viewer.iter().map(|_| format!("<a href=\"{name}/run.html\">step by step</a>"));
@@ -355,7 +351,7 @@ mod tests {
     }
 
     fn files(chapters: Vec<Chapter>) -> BTreeMap<String, String> {
-        let files = Site { title: "My <lab>".into(), chapters, is_one_page: false }.files();
+        let files = Site { title: "My <lab>".into(), chapters, ..Site::default() }.files();
         files.into_iter().map(|(name, content)| (name, String::from_utf8(content).unwrap())).collect()
     }
 

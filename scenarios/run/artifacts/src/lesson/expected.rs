@@ -29,9 +29,9 @@ pub(super) fn of_output(command: &mut Command, shown: &Shown, place: String, com
     let quoted = |line: &str| format!("\"{}\"", line.split_whitespace().collect::<Vec<_>>().join(" "));
     let why = match (reason, wanted.is_empty(), found.is_empty()) {
         (Some(reason), ..) => reason.to_string(),
-        (None, true, _) => format!("the page lacks {}", quoted(found)),
+        (None, true, _) => format!("the lesson does not show {}", quoted(found)),
         (None, _, true) => format!("the run did not print {}", quoted(wanted)),
-        _ => format!("the page has {} where the run printed {}", quoted(wanted), quoted(found)),
+        _ => format!("the lesson has {} where the run printed {}", quoted(wanted), quoted(found)),
     };
     command.expected.push(Expected { place, text: shown.text.clone(), is_output: true, verdict, why });
 }

@@ -130,6 +130,25 @@ pub struct Command {
     #[doc(hidden)]
     #[serde(skip)]
     pub cause: Option<Box<Cause>>,
+    /// A stored lesson does not have these either.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub details: Box<Details>,
+}
+
+/// What only a site needs to know about a command.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Details {
+    /// The command as the page has it.
+    pub written: String,
+    /// What the course runs instead.
+    pub substitute: Option<page::Substitute>,
+    /// Whether the run cannot give its output: that of a build, or the log or reply of an unknown image.
+    pub lacks_output: bool,
+    /// The output as the screens that `watch` has drawn.
+    pub screens: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -188,7 +207,7 @@ impl LessonError {
             LessonError::NoTranscript(folder) => Diagnostic::new(format!("{} has no transcript.txt", folder.display()))
                 .with_hint("`wavetank run SCRIPT` writes one, unless --format leaves it out"),
             LessonError::Damaged(file, why) => {
-                Diagnostic::new(format!("{} is damaged: {why}", file.display())).with_hint("run the page again")
+                Diagnostic::new(format!("{} is damaged: {why}", file.display())).with_hint("run the lesson again")
             }
             LessonError::Newer(file) => {
                 Diagnostic::new(format!("{} was written by a newer version of wavetank", file.display()))
@@ -226,12 +245,16 @@ impl Lesson {
         Some(Lesson { untyped, unused: of_page::unused(&page.page, file), spans: spans::of(run, &page.page), ..lesson })
     }
 
-    /// Gives each command of a page the cause of its failure.
+    /// Gives each command of a page the cause of its failure, and the other fields that only a site needs.
     #[doc(hidden)]
     pub fn add_causes(&mut self, run: &script::PageRun) {
         let mut causes = run.causes();
         for (number, command) in self.commands_mut().enumerate() {
             command.cause = causes.remove(&number).map(Box::new);
+            let Some(outcome) = run.outcomes.get(&number) else { continue };
+            command.details.written.clone_from(&outcome.command);
+            command.details.substitute = run.page.plan.substitutes.get(&outcome.line).cloned();
+            command.details.screens = outcome.screens.iter().map(|screen| of_page::as_on_screen(screen)).collect();
         }
     }
 

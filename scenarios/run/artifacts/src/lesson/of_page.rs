@@ -303,6 +303,12 @@ impl Building<'_> {
         command.text = page::translate(&self.run.page.plan.filled(typed.line, &typed.text), &outcome.names);
         command.text.extend(typed.input.iter().map(|input| format!("\n{}", input.trim_end())));
         (command.at, command.output) = (self.times.get(&typed.line).copied(), as_on_screen(&outcome.output));
+        if outcome.has_other_output
+            && typed.shown.is_some()
+            && !self.run.page.plan.substitutes.contains_key(&typed.line)
+        {
+            (command.output, command.details.lacks_output) = (String::new(), true);
+        }
         command.ending = match outcome.exit {
             None => Ending::KeptRunning,
             Some(0) => Ending::Done,
@@ -359,7 +365,7 @@ fn comment(lines: &[String]) -> Option<Entry> {
 /// What stays of the output that the page shows: all of it if the command has not run, else the author's comments.
 fn kept(command: Option<&Entry>, shown: &page::Shown) -> Option<Entry> {
     let Some(Entry::Command(command)) = command else { return None };
-    if matches!(command.ending, Ending::LeftOut(_)) {
+    if matches!(command.ending, Ending::LeftOut(_)) || command.details.lacks_output {
         return Some(Entry::Shown(shown.text.clone()));
     }
     // If the output has such lines too, they are no comments.
@@ -368,7 +374,7 @@ fn kept(command: Option<&Entry>, shown: &page::Shown) -> Option<Entry> {
 }
 
 /// An output without colours. Binary bytes become dots, as in the transcript.
-fn as_on_screen(output: &str) -> String {
+pub(super) fn as_on_screen(output: &str) -> String {
     let mut parts = output.split("\u{1b}[");
     let first = parts.next().unwrap_or_default();
     let plain = parts.map(|part| part.split_once(|letter: char| letter.is_ascii_alphabetic()).map_or("", |it| it.1));

@@ -76,7 +76,7 @@ fn what_the_text_expects_is_judged_by_the_run() {
         (5, "a.md:4", Verdict::Differs, "the status is Running, not Pending"),
         (10, "a.md:13", Verdict::Doubtful, "`kubectl delete pod none` failed before"),
         (16, "a.md:16", Verdict::Unchecked, ""),
-        (20, "a.md:21", Verdict::Differs, "the page has \"c\" where the run printed \"b\""),
+        (20, "a.md:21", Verdict::Differs, "the lesson has \"c\" where the run printed \"b\""),
     ];
     assert_eq!(found, wanted);
 }

@@ -64,7 +64,9 @@ impl Host {
     /// Whether the script checks the result of the command at this place, or has broken what the command needs.
     fn expects_failure(&mut self, stderr: &str, place: &Place) -> bool {
         let broken = self.session.as_ref().is_some_and(|session| session.world().faults().next().is_some());
-        if broken && failed::is_of_an_outage(stderr) {
+        // A lesson that deletes its cluster has cleaned up, and does not study an outage.
+        let is_deleted = || self.page.as_ref().is_some_and(|following| following.run.has_deleted_cluster());
+        if broken && failed::is_of_an_outage(stderr) && !is_deleted() {
             return true;
         }
         if !self.noticing.checked.contains_key(&place.file) {

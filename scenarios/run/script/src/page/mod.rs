@@ -78,6 +78,8 @@ pub(crate) use self::moment::wait_before;
 pub(crate) use self::readable::readable;
 pub use self::report::Entry;
 use self::unsimulated::Unsimulated;
+#[doc(hidden)]
+pub use self::unsimulated::is_from_simulator;
 use crate::errors::{Place, Problem, Report, Sources};
 pub use crate::forms::{Form, is_scenario};
 use crate::script::Script;
@@ -115,6 +117,18 @@ pub struct Outcome {
     #[serde(skip)]
     #[doc(hidden)]
     pub is_guessed: bool,
+    /// Whether its output must not be compared with the page's: the course has replaced it, or it handles an image.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub has_other_output: bool,
+    /// The screens that it has drawn, as `watch` does.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub screens: Vec<String>,
+    /// What the page shows below it about the course's own images, in a run for a site.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub sightings: Vec<causes::Sighting>,
 }
 
 /// How the warning ends that a `verify` script succeeds too early.
@@ -192,6 +206,8 @@ pub(super) struct Following {
     pub start: (PathBuf, String),
     /// The pages that it continues, until they have run.
     pub earlier: Vec<Earlier>,
+    /// Whether it runs only because a later page continues it.
+    pub is_hidden: bool,
     pub forked: Option<Forked>,
     /// The numbers of the forks that have ended, each with its place among the host's copies.
     pub left_forks: Vec<(usize, usize)>,
@@ -290,6 +306,7 @@ impl Following {
             unsimulated: Unsimulated::default(),
             start: Default::default(),
             earlier: compiled.earlier.clone(),
+            is_hidden: false,
             forked: None,
             left_forks: Vec::new(),
         }
@@ -315,6 +332,7 @@ impl PageRun {
     /// block has the output of several.
     pub fn has_whole_output(&self, number: usize, command: &page::Command) -> bool {
         let first = (number + 1).saturating_sub(command.shown.as_ref().map_or(1, |shown| shown.commands.max(1)));
-        (first..=number).all(|number| self.outcomes.get(&number).is_some_and(|outcome| outcome.skipped.is_none()))
+        let is_own = |outcome: &Outcome| outcome.skipped.is_none() && !outcome.has_other_output;
+        (first..=number).all(|number| self.outcomes.get(&number).is_some_and(is_own))
     }
 }

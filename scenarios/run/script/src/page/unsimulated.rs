@@ -45,13 +45,18 @@ impl Unsimulated {
     }
 }
 
+/// Whether a line of output is a notice of the simulator, which no real program prints.
+pub fn is_from_simulator(line: &str) -> bool {
+    PHRASES.iter().any(|phrase| line.contains(phrase))
+}
+
 /// The reason in an output, unless the page shows that very line.
 fn said(command: &Command, output: &str) -> Option<LeftOut> {
     let is_news = |line: &&str| match &command.shown {
         Some(shown) => !shown.text.contains(line.trim()),
         None => !line.contains(STAND_IN),
     };
-    let line = output.lines().filter(|line| PHRASES.iter().any(|phrase| line.contains(phrase))).find(is_news)?;
+    let line = output.lines().filter(|line| is_from_simulator(line)).find(is_news)?;
     let program = line.split_once(PROGRAM).and_then(|(before, _)| before.split_whitespace().next_back());
     Some(LeftOut::NotSimulated(program.map(str::to_owned)))
 }

@@ -15,7 +15,7 @@ use crate::errors::{Fallible, Place, Problem};
 use crate::functions::terminal::open;
 use crate::host::borrow;
 use crate::options::Unwatched;
-use crate::page::causes::{EXTERNAL_ADDRESS, Sign, observe};
+use crate::page::causes::{EXTERNAL_ADDRESS, Sighting, Sign, find_sightings, observe, try_later};
 use crate::page::{Compiled, Earlier, Following, Outcome, start_of};
 
 /// Changes to the copy of the cluster in which a step runs. What ends at a heading does not get into its fork.
@@ -105,6 +105,7 @@ fn enter_start_folder(call: &Call<'_>) -> Fallible<()> {
 fn run_earlier(call: &Call<'_>, earlier: &Earlier) -> Fallible<()> {
     let compiled = Compiled::of_earlier(earlier);
     let mut following = Following::new(&compiled, &earlier.script.name);
+    following.is_hidden = true;
     let mut own = with(call, |own| {
         following.go_on_from(own);
         following.start.clone_from(&own.start);
@@ -129,13 +130,13 @@ fn run_earlier(call: &Call<'_>, earlier: &Earlier) -> Fallible<()> {
     let path = &earlier.path;
     if let Err(error) = result {
         let line = error.position().line().unwrap_or(1);
-        let problem = Problem::new(format!("{path}, which this page continues, has stopped in line {line}"));
-        return Err(problem.hint("run that page to see why").into());
+        let problem = Problem::new(format!("{path}, which this lesson continues, has stopped in line {line}"));
+        return Err(problem.hint("run that lesson to see why").into());
     }
 
     let mut host = borrow(call.host);
     if failures > 0 {
-        host.warnings.push(format!("{path}, which this page continues, has failures: {failures}"));
+        host.warnings.push(format!("{path}, which this lesson continues, has failures: {failures}"));
     }
     host.say(Kind::Simulator, &format!("· continues {path} ({failures} failed, {left_out} left out)"))
 }
@@ -174,11 +175,34 @@ fn unseen(call: &Call<'_>, folder: &Path, work: impl FnOnce() -> Fallible<()>) -
 /// What the cluster shows about a failure. Only the review of a site needs it.
 pub(super) fn sign_of_failure(call: &Call<'_>, at: TerminalId, text: &str, outcome: &Outcome) -> Option<Sign> {
     let host = borrow(call.host);
-    if !host.options.overrides.for_page || outcome.exit? == 0 && !text.contains(EXTERNAL_ADDRESS) {
+    if !host.options.overrides.for_page
+        || host.page.as_ref()?.is_hidden
+        || outcome.exit? == 0 && !text.contains(EXTERNAL_ADDRESS)
+    {
         return None;
     }
-    let text = host.page.as_ref()?.run.forward_for(text).unwrap_or(text);
-    observe(host.session.as_ref()?, at, text, &outcome.stderr, host.noticing.notices.assumptions.all())
+    let session = host.session.as_ref()?;
+    try_later(session, at, text, outcome).or_else(|| {
+        let text = host.page.as_ref()?.run.forward_for(text).unwrap_or(text);
+        observe(session, at, text, &outcome.stderr, host.noticing.notices.assumptions.all())
+    })
+}
+
+/// What the page shows about the course's own images. Only the draft of a site needs it.
+pub(super) fn collect_sightings(
+    call: &Call<'_>,
+    at: TerminalId,
+    command: &Command,
+    text: &str,
+    outcome: &Outcome,
+) -> Vec<Sighting> {
+    let host = borrow(call.host);
+    match (&host.session, &host.page) {
+        (Some(session), Some(following)) if host.options.overrides.for_page && !following.is_hidden => {
+            find_sightings((session, at), &following.run, command, text, outcome)
+        }
+        _ => Vec::new(),
+    }
 }
 
 /// In a section that is expected to fail, some command has to.

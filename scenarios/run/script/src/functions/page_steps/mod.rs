@@ -100,7 +100,7 @@ fn of_line(call: &Call<'_>, line: usize, step: impl FnOnce() -> Fallible<()>) ->
 
 fn with<T>(call: &Call<'_>, change: impl FnOnce(&mut Following) -> T) -> Fallible<T> {
     let mut host = borrow(call.host);
-    host.page.as_mut().map(change).ok_or_else(|| Problem::new("only a page has steps").into())
+    host.page.as_mut().map(change).ok_or_else(|| Problem::new("only a lesson has steps").into())
 }
 
 /// Types a command, waits until it is done, and keeps its result.
@@ -139,6 +139,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     let text = closed;
     wait_for_shown(call, at, command, &text)?;
     let (missed, _) = borrow(call.host).session()?.world().missing_programs();
+    let image_commands = borrow(call.host).session()?.count_image_commands();
     let process = type_in(call, at, &text)?;
     if let Some(input) = &command.input {
         borrow(call.host).session()?.type_input(at, input);
@@ -182,14 +183,24 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
             .unwrap_or_default();
     }
     outcome.is_guessed = with(call, |following| following.has_guessed())?;
+    let handles_image = borrow(call.host).session()?.count_image_commands() > image_commands;
+    outcome.has_other_output =
+        handles_image || with(call, |following| following.run.page.plan.substitutes.contains_key(&command.line))?;
     report_assumptions(call, command)?;
     let missing = missing_program(call, process, missed)?;
-    let unsimulated = with(call, |following| following.unsimulated.reason(command, missing, &outcome.output))?;
+    let unsimulated = with(call, |following| match missing {
+        // A build counts as run, but a variable or a file that gets its output does not have a reader's value.
+        None if handles_image => following.unsimulated.reason(command, Some(LeftOut::program("docker")), "").and(None),
+        missing => following.unsimulated.reason(command, missing, &outcome.output),
+    })?;
     let refused = explain_refused(call, &text, &outcome.output)?.filter(|_| !command.fails);
     let is_excused = unsimulated.is_some() && outcome.exit != Some(0);
     outcome.leave_out(refused.or(unsimulated));
-    check_failure(call, command, &outcome)?;
+    if !handles_image {
+        check_failure(call, command, &outcome)?;
+    }
     outcome.sign = course::sign_of_failure(call, at, &text, &outcome);
+    outcome.sightings = course::collect_sightings(call, at, command, &text, &outcome);
     if let Some(exit) = exit.filter(|_| !command.fails && !is_excused) {
         borrow(call.host).process_ended(process, &exit)?;
     }
@@ -268,7 +279,7 @@ fn wait_for_shown(call: &Call<'_>, at: TerminalId, command: &Command, text: &str
     let later = borrow(call.host).now().saturating_add(wait);
     pass_to(call, later)?;
     borrow(call.host)
-        .say(Kind::Simulator, &format!("· waited {} s, as the page shows a later state", wait / SECOND))?;
+        .say(Kind::Simulator, &format!("· waited {} s, as the lesson shows a later state", wait / SECOND))?;
     Ok(())
 }
 
@@ -309,7 +320,7 @@ fn check_failure(call: &Call<'_>, command: &Command, outcome: &Outcome) -> Falli
     if command.fails && !may_succeed && outcome.exit == Some(0) {
         let mut host = borrow(call.host);
         let place = call.place();
-        let message = format!("the page expects this to fail: {}", command.text.lines().next().unwrap_or_default());
+        let message = format!("the lesson expects this to fail: {}", command.text.lines().next().unwrap_or_default());
         host.checked(false, &message, "", place, None)?;
     }
     Ok(())
@@ -419,7 +430,7 @@ fn capture(call: &Call<'_>, name: &str, pattern: &str, line: usize) -> Fallible<
         last.filter_map(|text| Some(pattern.captures(text)?.get(1)?.as_str().to_owned())).next()
     })?;
     let Some(value) = found else {
-        let problem = Problem::new(format!("nothing that the page has printed before line {line} fits `{pattern}`"));
+        let problem = Problem::new(format!("no output before line {line} of the lesson matches `{pattern}`"));
         return Err(problem.hint("the pattern is a regular expression over the output of the commands above").into());
     };
     open(call)?;

@@ -30,7 +30,7 @@ pub(super) fn find_reason(
 
     let lacks_metrics = ["not available", "podmetrics.metrics.k8s.io"].iter().any(|part| errors.contains(part));
     if text.contains("kubectl top") && lacks_metrics && host.session()?.has_metrics_server() {
-        return Ok(Some("the metrics server has no figures yet"));
+        return Ok(Some("the metrics server has no metrics yet"));
     }
 
     let is_meant_to_fail = command.fails || command.shown.as_ref().is_some_and(|it| it.text.contains(WEBHOOK_FAILURE));

@@ -173,9 +173,10 @@ pub(crate) fn end_section(call: &Call<'_>, level: u8) -> Fallible<()> {
     ended.into_iter().try_for_each(|open| stop(call, open))
 }
 
-fn stop(call: &Call<'_>, Open { process, command, .. }: Open) -> Fallible<()> {
+fn stop(call: &Call<'_>, Open { at, process, command, .. }: Open) -> Fallible<()> {
     let mut host = borrow(call.host);
     host.collect()?;
+    let screens = host.session()?.list_screens(at).to_vec();
     host.session()?.kill(process);
     host.collect()?;
     host.flush(process)?;
@@ -188,6 +189,7 @@ fn stop(call: &Call<'_>, Open { process, command, .. }: Open) -> Fallible<()> {
             outcome.leave_out(outcome.left_out.clone().or(why));
             outcome.output = readable(&known.output).into_owned();
             (outcome.stdout, outcome.stderr) = (known.stdout, known.stderr);
+            outcome.screens = screens;
         }
     })
 }

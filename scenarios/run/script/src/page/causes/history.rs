@@ -6,7 +6,7 @@ use page::{Command, Omission, Place, Step};
 
 use super::messages::{self, address};
 use super::{Cause, Owner, Remedy, Sign};
-use super::{command_pattern, forwards, is_kind, mentions, namespace, says_created, selector, words};
+use super::{command_pattern, deletes_cluster, forwards, is_kind, mentions, namespace, says_created, selector, words};
 use crate::page::course::heading_pattern;
 use crate::page::unsimulated::variables_read;
 use crate::page::{LeftOut, Outcome, PageRun};
@@ -30,7 +30,7 @@ const DECLARED: [&str; 9] =
 /// Kinds whose objects come with a cluster.
 const OF_CLUSTER: [&str; 6] =
     ["apiservices", "csidrivers", "ingressclasses", "nodes", "runtimeclasses", "storageclasses"];
-const EARLIER_GAPS: &str = "the page that this one continues did not run in full";
+const EARLIER_GAPS: &str = "some commands of the lesson that this one continues did not run";
 const POD_SECRETS: &str = "/var/run/secrets/kubernetes.io/";
 /// Exit codes of curl, which with `-s` says no more.
 const NO_HOST: i32 = 6;
@@ -84,14 +84,22 @@ impl History<'_> {
             return (*reason != LeftOut::PrintedAbove).then(|| self.of_left_out(reason));
         }
         // A job in the background, or the beginning of a pipe, fails without an exit code.
-        if outcome.exit.is_none_or(|code| code == 0) && !outcome.stderr.to_lowercase().starts_with("error") {
+        let is_error = |errors: &str| {
+            let is_in_pipe = text.contains('|') && messages::sign(text, errors).is_some_and(|it| it != Sign::NoMatch);
+            errors.to_lowercase().starts_with("error") || is_in_pipe
+        };
+        let is_shown = self.own.command.shown.as_ref().is_some_and(|shown| is_error(&shown.text));
+        if outcome.exit.is_none_or(|code| code == 0) && (!is_error(&outcome.stderr) || is_shown) {
             return self.explain(outcome.sign.clone()?);
         }
 
+        if let Some(Sign::Cause(early @ Cause { remedy: Some(Remedy::Wait { .. }), .. })) = &outcome.sign {
+            return Some(early.clone().at(outcome.line));
+        }
         let of_message = || self.explain(messages::sign(text, &outcome.stderr).or_else(|| self.silent_request())?);
         let cause = self.of_variable().or_else(of_message).or_else(|| self.explain(outcome.sign.clone()?));
         let cause = cause.or_else(|| self.of_input()).or_else(|| self.of_search());
-        Some(cause.unwrap_or_else(|| Cause::new(Owner::Unknown, "the run has no evidence of a cause").at(outcome.line)))
+        Some(cause.unwrap_or_else(|| Cause::new(Owner::Unknown, "wavetank found no cause").at(outcome.line)))
     }
 
     /// `line 3`, or `step1.md:3` in a page of several files.
@@ -169,6 +177,7 @@ impl History<'_> {
             Sign::NoMatch => self.of_selector()?,
             Sign::Exists { kind, name } => self.of_duplicate(&kind, &name)?,
             Sign::NoKind(kind) => self.of_kind(&kind),
+            Sign::NoApiServer => self.of_deleted_cluster()?,
             Sign::NoFile(path) if path.starts_with(POD_SECRETS) && self.is_read_by_own_shell(&path) => {
                 Cause::new(Owner::Page, "`$(cat …)` looks for a pod's file on the reader's machine")
             }
@@ -186,11 +195,17 @@ impl History<'_> {
 
         let is_new_blame = cause.owner == Owner::Page && cause.line == 0;
         if is_new_blame && self.own.outcome.is_guessed {
-            return Some(Cause::new(Owner::Unknown, format!("{}; wavetank has guessed a part of it", cause.text)));
+            return Some(Cause::new(
+                Owner::Unknown,
+                format!("{}; but wavetank has guessed a name or a file in the command", cause.text),
+            ));
         }
         let is_quiz = |(.., title): &(usize, u8, &str)| mentions(&title.to_lowercase(), "quiz");
         if is_new_blame && self.headings(self.own.command.line).iter().any(is_quiz) {
-            return Some(Cause::new(Owner::Unknown, format!("{}; a reader may not type a quiz's answer", cause.text)));
+            return Some(Cause::new(
+                Owner::Unknown,
+                format!("{}; but readers may not type the answer to a quiz", cause.text),
+            ));
         }
         Some(cause)
     }
@@ -237,15 +252,21 @@ impl History<'_> {
         self.of_prerequisite(&object, name).or_else(|| self.of_unread_manifest()).unwrap_or_else(|| {
             let remedy = Remedy::Continue { kind: kind.to_owned(), name: name.to_owned() };
             if self.unused_block_has(&format!("name: {name}\n")) {
-                return Cause::new(Owner::Unknown, format!("{object}: only a block that was not used has it"));
+                return Cause::new(
+                    Owner::Unknown,
+                    format!("{object}: its manifest is in a block that no command applies"),
+                );
             }
             if OF_CLUSTER.iter().any(|of_cluster| kind.starts_with(of_cluster)) {
                 return Cause::new(Owner::Unknown, format!("{object}: the reader's cluster may have it"));
             }
             if kind == "pods" && page::is_alike(name, name) {
-                return Cause::new(Owner::Unknown, format!("{object}: the name is a generated one"));
+                return Cause::new(
+                    Owner::Unknown,
+                    format!("{object}: this generated name is probably from the author's cluster"),
+                );
             }
-            self.unless_gap(format!("{object}: no command of the page has created it")).with(remedy)
+            self.unless_gap(format!("{object}: no command of the lesson creates it")).with(remedy)
         })
     }
 
@@ -258,7 +279,7 @@ impl History<'_> {
             command.starts_with("kubectl create ") && names_it && page::placeholders(command).is_empty()
         };
         let (line, command) = above.filter_map(|it| Some((it.line, it.command.as_ref()?))).rfind(|it| creates(it.1))?;
-        let text = format!("{object}: the command that creates it stands between backticks, in {}", self.place(line));
+        let text = format!("{object}: the command that creates it is part of a sentence, in {}", self.place(line));
         Some(Cause::new(Owner::Setting, text).with(Remedy::Setup { command: command.clone() }))
     }
 
@@ -282,6 +303,12 @@ impl History<'_> {
                 .at(last.command.line)
                 .with(self.section_apart(last, self.own).map(|heading| Remedy::Last { heading })),
         )
+    }
+
+    fn of_deleted_cluster(&self) -> Option<Cause> {
+        let (last, deletes) = self.past().find_map(|turn| Some((turn, deletes_cluster(&turn.text)?)))?;
+        let cause = Cause::new(Owner::Page, "this deletes the cluster, which later commands use").at(last.command.line);
+        deletes.then(|| cause.with(self.section_apart(last, self.own).map(|heading| Remedy::Last { heading })))
     }
 
     /// The cause for which a manifest for the command's namespace was not applied.
@@ -358,7 +385,7 @@ impl History<'_> {
             {
                 doubt("an earlier command names it")
             }
-            None => Cause::new(Owner::Page, format!("{missing}, and the page does not write it")),
+            None => Cause::new(Owner::Page, format!("{missing}, and the lesson does not write it")),
         }
     }
 
@@ -411,7 +438,9 @@ impl History<'_> {
         let gaps = || self.past().filter(|turn| turn.is_gap());
         let unknown_program = || gaps().find(|turn| turn.outcome.stderr.contains(": command not found"));
         let doubt = match gaps().find(|turn| may_create(&turn.text)).or_else(unknown_program) {
-            Some(gap) => format!("{} did not run as for a reader", self.place(gap.command.line)),
+            Some(gap) => {
+                format!("{} did not run in the simulation, which may be the reason", self.place(gap.command.line))
+            }
             None if self.run.follows_gaps => EARLIER_GAPS.to_owned(),
             None if mentions(&self.own.text, "kube-system") => "the reader's cluster may differ".to_owned(),
             None if let Some(doubt) = self.other_source() => doubt,
@@ -423,7 +452,10 @@ impl History<'_> {
     /// Why such a command may have had an effect for a reader that it has not had here.
     fn left_out(&self, is_meant: fn(&str) -> bool) -> Option<String> {
         if let Some(gap) = self.past().find(|turn| turn.is_gap() && is_meant(&turn.text)) {
-            return Some(format!("{} did not run as for a reader", self.place(gap.command.line)));
+            return Some(format!(
+                "{} did not run in the simulation, which may be the reason",
+                self.place(gap.command.line)
+            ));
         }
         self.untyped(is_meant).or_else(|| self.run.follows_gaps.then(|| EARLIER_GAPS.to_owned()))
     }
@@ -496,7 +528,8 @@ impl Turn<'_> {
         let cause = self.cause.clone()?;
         if cause.owner == Owner::Author {
             return Some(
-                Cause::new(Owner::Setting, "this is only shown, and later commands need it").at(self.command.line),
+                Cause::new(Owner::Setting, "this command is only shown, but later commands need its result")
+                    .at(self.command.line),
             );
         }
         Some(cause)

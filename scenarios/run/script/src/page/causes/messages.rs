@@ -13,26 +13,30 @@ enum Meaning {
     /// A real cluster refuses it too, which may be what the page wants to show.
     Refused(&'static str),
     Shows(fn(String, String) -> Sign),
+    /// An error of the page, with the function that proposes its correction.
+    Wrong(&'static str, fn(&str) -> Option<Remedy>),
 }
 
-use Meaning::{Is, Refused, Shows};
+use Meaning::{Is, Refused, Shows, Wrong};
 
 /// The first row that matches counts.
 #[rustfmt::skip]
 const ROWS: &[(&str, Meaning)] = &[
     (r"(_urls/\S+) differs from its checksum", Is(Owner::Setting, "`$1` differs from its checksum")),
-    (r"there is no network|wavetank fetch|_urls/|\|203\.0\.113\.1\|", Is(Owner::Setting, "an address is not saved in `_urls`")),
-    (r"Failed to connect to \S*(?:github|gitlab|k8s\.io)\S* port 443", Is(Owner::Setting, "an address is not saved in `_urls`")),
+    (r"there is no network|wavetank fetch|_urls/|\|203\.0\.113\.1\|", Is(Owner::Setting, "a URL has not been downloaded; run `wavetank urls --fetch`")),
+    (r"Failed to connect to \S*(?:github|gitlab|k8s\.io)\S* port 443", Is(Owner::Setting, "a URL has not been downloaded; run `wavetank urls --fetch`")),
     (r"([^\s:]+): command not found", Is(Owner::Unknown, "wavetank knows no program `$1`")),
     (r#"unknown command "([^"]+)" for "kubectl""#, Is(Owner::Unknown, "`kubectl $1` is a plugin, or misspelt")),
     (r"Metrics API not available", Is(Owner::Setting, "no metrics server runs: see `metrics_server` in `[cluster]`")),
     (r#"(?:no context exists with the name|not found for specified context): "?([\w.@-]+)"#,
-        Is(Owner::Setting, "the page expects a context `$1`")),
+        Is(Owner::Setting, "the lesson expects a kubectl context `$1`")),
     (r#"provided object "([^"]+)" does not match the namespace "([^"]+)""#,
         Is(Owner::Page, "a manifest for the namespace `$1` is applied to `$2`")),
     (r#"exec: "(?:/bin/)?sh": (?:executable file not found|stat)"#, Is(Owner::Page, "the image has no shell")),
+    (r"previous terminated container .* not found", Is(Owner::Unknown, "the container has not restarted, so it has no previous log")),
+    (r"The connection to the server \S+ was refused", Shows(|_, _| Sign::NoApiServer)),
     (r"wrong version number", Is(Owner::Page, "https is sent to a port that speaks plain HTTP")),
-    (r"no need to specify a resource type", Is(Owner::Page, "kubectl gets the type twice, as in `pod pod/NAME`")),
+    (r"no need to specify a resource type", Wrong("kubectl gets the type twice, as in `pod pod/NAME`", remove_type)),
     (r"(?m)^error: (unknown (?:shorthand )?flag.*|invalid argument .*|--\S+ is incompatible with \S+\w)",
         Is(Owner::Page, "kubectl refuses the arguments: $1")),
     (r#"(?:The )?(\S+ "[^"]+" is invalid:\s+.*)"#, Refused("the API server refuses it: $1")),
@@ -68,7 +72,24 @@ pub(super) fn sign(command: &str, errors: &str) -> Option<Sign> {
             Sign::Cause(Cause::new(Owner::Page, filled(text)).with(Remedy::Fails { command: command_pattern(command) }))
         }
         Shows(sign) => sign(filled("$1"), filled("$2")),
+        Wrong(text, correct) => Sign::Cause(Cause::new(Owner::Page, text).with(correct(command))),
     })
+}
+
+/// Corrects `kubectl delete pod pod/web`.
+fn remove_type(command: &str) -> Option<Remedy> {
+    static VERB_AND_TYPE: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"\b((?:annotate|delete|describe|edit|get|label|patch|scale|wait) +)([a-z.]+) +")
+            .expect("it is valid")
+    });
+    let found = VERB_AND_TYPE.captures(command)?;
+
+    // If the two types differ, as in `delete pod deployment/web`, only the author knows which one is meant.
+    let rest = &command[found.get(0)?.end()..];
+    let named = rest.split_whitespace().find_map(|word| word.split_once('/')).map(|(kind, _)| kind);
+    let second = rest.split_once(" get ").map(|(_, listed)| listed).or(named);
+    let is_same = second.is_none_or(|second| second.get(..2) == found[2].get(..2));
+    is_same.then(|| Remedy::Correct { written: found[0].to_owned(), corrected: found[1].to_owned() })
 }
 
 /// The host and port of the first address in a command.

@@ -5,16 +5,23 @@
 //!
 //! * `messages` – what an error message proves; `observed` – what the cluster shows right after a failure.
 //! * `history` – what the commands before and after it say.
+//! * `sightings` – what the page shows about the course's own images.
 
 mod history;
 mod messages;
 mod observed;
+mod sightings;
 
 use std::collections::BTreeMap;
 
+use page::{Omission, Step};
+
 use self::history::History;
-pub(crate) use self::observed::{EXTERNAL_ADDRESS, observe};
+pub(crate) use self::observed::{EXTERNAL_ADDRESS, observe, try_later};
+pub(crate) use self::sightings::find_sightings;
+pub use self::sightings::{Seen, Sighting};
 use super::PageRun;
+use super::course::heading_pattern;
 
 /// The first cause of a failure. Failures with equal causes are one group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,6 +81,25 @@ pub enum Remedy {
         kind: String,
         name: String,
     },
+    /// The command succeeds if it is typed this much later. [s]
+    Wait {
+        command: String,
+        seconds: u32,
+    },
+    /// The page would be right with `corrected` in the place of `written`.
+    Correct {
+        written: String,
+        corrected: String,
+    },
+}
+
+/// A command that a sentence names between backticks, and that a reader may have to type.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Prerequisite {
+    pub line: usize,
+    pub command: String,
+    /// The pattern for its section.
+    pub heading: Option<String>,
 }
 
 /// What a failure shows by itself.
@@ -97,6 +123,7 @@ pub enum Sign {
     ClosedPort(String),
     UsedPort(String),
     NoHost(String),
+    NoApiServer,
 }
 
 impl Cause {
@@ -121,10 +148,38 @@ impl PageRun {
         History::causes(self)
     }
 
+    /// The commands in sentences that may create something, in the order of the page.
+    #[doc(hidden)]
+    pub fn list_prerequisites(&self) -> Vec<Prerequisite> {
+        let find_heading = |before: usize| {
+            self.page.steps.iter().rev().find_map(|step| match step {
+                Step::Section { line, title, .. } if *line < before => Some(heading_pattern(title)),
+                _ => None,
+            })
+        };
+        let inline = self.page.untyped.iter().filter(|it| it.reason == Omission::Inline);
+        let commands = inline.filter_map(|it| Some((it.line, it.command.clone()?)));
+        commands
+            .filter(|(_, command)| history::may_create(command) && command.split_whitespace().count() > 3)
+            .filter(|(_, command)| page::placeholders(command).is_empty())
+            .map(|(line, command)| Prerequisite {
+                line,
+                command,
+                heading: find_heading(line).filter(|it| !it.is_empty()),
+            })
+            .collect()
+    }
+
     /// The latest port-forward through which a request on the learner's machine may go.
     pub(crate) fn forward_for(&self, request: &str) -> Option<&str> {
         let (_, port) = messages::address(request).filter(|_| !request.starts_with("kubectl "))?;
         self.outcomes.values().map(|outcome| outcome.command.as_str()).rfind(|command| forwards(command, port))
+    }
+
+    /// Whether the last command so far that creates or deletes a cluster has deleted it.
+    pub(crate) fn has_deleted_cluster(&self) -> bool {
+        let mut ran = self.outcomes.values().rev().filter(|outcome| outcome.exit == Some(0));
+        ran.find_map(|outcome| deletes_cluster(&outcome.command)) == Some(true)
     }
 
     /// Whether a command was left out that may have changed the cluster.
@@ -145,6 +200,13 @@ fn is_kind(singular: &str, plural: &str) -> bool {
     let stem = singular.split('.').next().unwrap_or_default().trim_end_matches('y');
     let rest = plural.split('.').next().unwrap_or_default().strip_prefix(stem);
     rest.is_some_and(|rest| ["", "s", "es", "ies", "y", "ys"].contains(&rest))
+}
+
+/// `Some(false)` for a command that creates a cluster, and `None` for one that does neither.
+fn deletes_cluster(command: &str) -> Option<bool> {
+    let begins = |starts: [&str; 3]| starts.iter().any(|start| command.starts_with(start));
+    let deletes = begins(["k3d cluster delete", "kind delete cluster", "minikube delete"]);
+    (deletes || begins(["k3d cluster create", "kind create cluster", "minikube start"])).then_some(deletes)
 }
 
 fn forwards(command: &str, port: &str) -> bool {
@@ -177,7 +239,7 @@ fn selector(command: &str) -> Option<&str> {
 }
 
 /// The pattern for a rule about one command. Of here-documents, only the first name tells one from another.
-fn command_pattern(command: &str) -> String {
+pub fn command_pattern(command: &str) -> String {
     let first = command.lines().next().unwrap_or_default().split(" #").next().unwrap_or_default();
     let first = first.trim_end_matches(['\\', ' ']);
     let name = command.lines().skip(1).map(str::trim).find(|line| line.starts_with("name: "));

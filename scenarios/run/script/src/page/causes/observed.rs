@@ -8,7 +8,7 @@ use wavetank_engine::objects::{Kind, json};
 
 use super::messages::address;
 use super::{Cause, Owner, Remedy, Sign, command_pattern, mentions, namespace, selector, words};
-use crate::page::in_copy;
+use crate::page::{Outcome, in_copy};
 
 /// Programs whose first argument is a host.
 const CLIENTS: [&str; 6] = ["curl", "dig", "nc", "nslookup", "ping", "wget"];
@@ -21,19 +21,46 @@ const OF_PROGRAMS: [&str; 5] = ["guessed-program", "image-name", "missing-progra
 
 /// A part of a command, what is tried in its place, and what a success means.
 const EXPERIMENTS: [(&str, &str, &str); 2] = [
-    ("kubectl run ", "kubectl run --restart=Never ", "`kubectl run` lacks `--restart=Never`"),
-    ("kubectl describe ", "kubectl describe --show-events ", "`kubectl describe` of several lacks `--show-events`"),
+    ("kubectl run ", "kubectl run --restart=Never ", "`kubectl run` needs `--restart=Never`"),
+    (
+        "kubectl describe ",
+        "kubectl describe --show-events ",
+        "`kubectl describe` of several objects needs `--show-events`",
+    ),
 ];
 
 /// A command that asks for this field succeeds although it finds nothing.
 pub(crate) const EXTERNAL_ADDRESS: &str = "loadBalancer.ingress";
 
-struct Failure<'a> {
-    session: &'a Session,
-    at: TerminalId,
-    command: &'a str,
-    errors: &'a str,
-    assumptions: &'a [Assumption],
+/// How long a reader may pause before a command. [s]
+const PAUSE: u32 = 45;
+
+/// A command with the cluster right after it.
+pub(super) struct Observation<'a> {
+    pub session: &'a Session,
+    pub at: TerminalId,
+    pub command: &'a str,
+    pub errors: &'a str,
+    pub assumptions: &'a [Assumption],
+}
+
+/// The cause if a command has only come too early: it succeeds in a copy after a pause. `command` is as it was typed.
+pub(crate) fn try_later(session: &Session, at: TerminalId, command: &str, outcome: &Outcome) -> Option<Sign> {
+    // A command that changes the cluster may succeed because of its own first try.
+    let only_looks = ["curl", "describe", "exec", "get", "logs", "top", "wget"].iter().any(|it| mentions(command, it))
+        && !super::history::may_create(command);
+    if !only_looks || outcome.exit == Some(0) || outcome.skipped.is_some() {
+        return None;
+    }
+    let observation = Observation { session, at, command, errors: "", assumptions: &[] };
+    observation.output_in_copy(&format!("sleep {PAUSE}; {command}"))?;
+    // A copy gets no input, which alone lets some commands succeed.
+    if observation.output_in_copy(command).is_some() {
+        return None;
+    }
+
+    let cause = Cause::new(Owner::Setting, format!("the command runs too early: it succeeds {PAUSE} s later"));
+    Some(Sign::Cause(cause.with(Remedy::Wait { command: command_pattern(&outcome.command), seconds: PAUSE })))
 }
 
 pub(crate) fn observe(
@@ -43,7 +70,7 @@ pub(crate) fn observe(
     errors: &str,
     assumptions: &[Assumption],
 ) -> Option<Sign> {
-    let failure = Failure { session, at, command, errors, assumptions };
+    let failure = Observation { session, at, command, errors, assumptions };
     if command.contains(EXTERNAL_ADDRESS) {
         return failure.of_external_address().map(Sign::Cause);
     }
@@ -54,7 +81,7 @@ pub(crate) fn observe(
         return None;
     }
 
-    let failure = Failure { command: &failure.with_values(), ..failure };
+    let failure = Observation { command: &failure.with_values(), ..failure };
     let mut pods = failure.objects(Kind::Pod, namespace(command));
     pods.retain(|pod| pod["metadata"]["deletionTimestamp"].is_null() && failure.is_about(pod));
 
@@ -63,9 +90,9 @@ pub(crate) fn observe(
     of_pod.or_else(|| failure.of_request()).or_else(|| of_program().map(Sign::Cause))
 }
 
-impl Failure<'_> {
+impl Observation<'_> {
     /// The command with the values of the variables that are whole words of it.
-    fn with_values(&self) -> String {
+    pub fn with_values(&self) -> String {
         let value = |word: &str| {
             let name = word.trim_matches('"').strip_prefix('$')?.trim_matches(['{', '}']);
             let is_name = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
@@ -74,7 +101,7 @@ impl Failure<'_> {
         Vec::from_iter(self.command.split(' ').map(|word| value(word).unwrap_or_else(|| word.to_owned()))).join(" ")
     }
 
-    fn objects(&self, kind: Kind, namespace: Option<&str>) -> Vec<Value> {
+    pub fn objects(&self, kind: Kind, namespace: Option<&str>) -> Vec<Value> {
         let mut all: Vec<Value> = self.session.world().objects(kind).iter().map(|it| json::to_json(it)).collect();
         // A substitution may stand for any namespace.
         let namespace = namespace.filter(|name| !name.contains('$'));
@@ -82,7 +109,7 @@ impl Failure<'_> {
         all
     }
 
-    fn is_about(&self, pod: &Value) -> bool {
+    pub fn is_about(&self, pod: &Value) -> bool {
         let own = self.command.split(" -- ").next().unwrap_or_default().split('|').next().unwrap_or_default();
         let has_label = |pair: &str| pair.split_once('=').is_some_and(|(key, it)| pod["metadata"]["labels"][key] == it);
         let reads_workload = mentions(own, "describe") || mentions(own, "get");
@@ -98,7 +125,12 @@ impl Failure<'_> {
         if let Some(condition) = list(&status["conditions"]).find(|it| it["reason"] == "Unschedulable") {
             // The reader's cluster may have other nodes and volumes.
             let why = text(&condition["message"]).split(". ").next().unwrap_or_default();
-            let unknown = || Sign::Cause(Cause::new(Owner::Unknown, format!("`{who}` gets no node here: {why}")));
+            let unknown = || {
+                Sign::Cause(Cause::new(
+                    Owner::Unknown,
+                    format!("`{who}` cannot be scheduled in the simulated cluster: {why}"),
+                ))
+            };
             return Some(super::messages::sign(self.command, why).unwrap_or_else(unknown));
         }
 
@@ -155,9 +187,13 @@ impl Failure<'_> {
 
     fn of_experiments(&self) -> Option<Cause> {
         let mut possible = EXPERIMENTS.iter().filter(|(written, ..)| self.command.contains(written));
-        let (.., text) =
+        let (written, corrected, text) =
             possible.find(|(written, mended, _)| self.only_succeeds_as(&self.command.replacen(written, mended, 1)))?;
-        Some(Cause::new(Owner::Page, format!("{text}: it succeeds in a copy with that")))
+        let remedy = Remedy::Correct { written: (*written).to_owned(), corrected: (*corrected).to_owned() };
+        Some(
+            Cause::new(Owner::Page, format!("{text}: with that flag, it succeeds in a copy of the cluster"))
+                .with(remedy),
+        )
     }
 
     /// The command itself has to fail again: it may only have come too early.
@@ -236,7 +272,10 @@ impl Failure<'_> {
         if !self.only_succeeds_as(&format!("kubectl delete networkpolicy -A --all; sleep 1; {}", self.command)) {
             return None;
         }
-        let cause = Cause::new(Owner::Page, "a NetworkPolicy blocks the request: it succeeds in a copy without them");
+        let cause = Cause::new(
+            Owner::Page,
+            "a NetworkPolicy blocks the request: it succeeds in a copy of the cluster without policies",
+        );
         Some(cause.with(Remedy::Fails { command: command_pattern(self.command) }))
     }
 
@@ -260,21 +299,21 @@ fn host(command: &str) -> Option<&str> {
 }
 
 /// The name of a pod without its generated parts.
-fn workload(pod: &Value) -> &str {
+pub(super) fn workload(pod: &Value) -> &str {
     let owner = &pod["metadata"]["ownerReferences"][0];
     let of_owner = owner["name"].as_str().unwrap_or(name(pod));
     let hash = pod["metadata"]["labels"]["pod-template-hash"].as_str();
     hash.and_then(|hash| of_owner.strip_suffix(hash)?.strip_suffix('-')).unwrap_or(of_owner)
 }
 
-fn name(object: &Value) -> &str {
+pub(super) fn name(object: &Value) -> &str {
     text(&object["metadata"]["name"])
 }
 
-fn text(value: &Value) -> &str {
+pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
+pub(super) fn list(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }

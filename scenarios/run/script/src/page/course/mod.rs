@@ -9,7 +9,7 @@ mod unmatched;
 
 use std::ops::Range;
 
-use page::{Directive, Page, Step};
+use page::{Directive, Page, Step, Substitute};
 use simulation::project::{CourseRule, ProjectFile, RunMode};
 
 pub(crate) use self::earlier::Earlier;
@@ -18,7 +18,7 @@ pub use self::selection::heading_pattern;
 pub use self::unmatched::unmatched_rules;
 use crate::script::Script;
 
-const ONLY_SHOWN: &str = "the course only shows it";
+const ONLY_SHOWN: &str = "it is an example";
 
 /// The path of a page from the project's folder.
 fn path_in(project: &ProjectFile, script: &Script) -> String {
@@ -85,6 +85,9 @@ fn apply_to(page: &mut Page, rule: &CourseRule, lines: Range<usize>) {
     for step in page.steps.iter_mut().filter(|step| lines.contains(&step.line())) {
         let Step::Command(command) = step else { continue };
         command.fails |= rule.fails;
+        if let Some(text) = &rule.replace {
+            plan.substitutes.insert(command.line, Substitute { command: text.clone(), reason: rule.reason.clone() });
+        }
         if rule.run == Some(RunMode::Show) {
             command.skip.get_or_insert_with(|| rule.reason.as_deref().unwrap_or(ONLY_SHOWN).to_owned());
         }

@@ -1,42 +1,57 @@
-//! A block of commands as HTML: each output under its command, with what failed, was assumed, or was expected
-//! otherwise.
+//! A block of commands as HTML: for students, each output under its command; for the author, with all remarks.
+
+mod marks;
 
 use std::fmt::Write;
 
 use artifacts::lesson::{Command, Ending, Entry, Expected, Terminal, Verdict};
+use script::page::is_from_simulator;
 use wavetank_reports::markup::escaped;
 
+use self::marks::{is_not_run, is_partly_run, write_mark};
+use crate::findings::has_failed;
 use crate::highlight;
 use crate::prose::sentence;
 
-/// The commands with their results.
+/// The commands with their results, as students see them.
 pub(crate) fn html(terminal: &Terminal) -> String {
     let mut out = String::from("<div class=\"terminal\">\n");
     for entry in &terminal.entries {
         out += &match entry {
             Entry::Comment(text) => format!("<pre class=\"comment\">{}</pre>\n", escaped(text)),
-            Entry::Command(command) => step(command),
-            Entry::Output(text) => output(text),
-            Entry::Shown(text) => note("shown", "From the page", "not from this run") + output(text).as_str(),
+            Entry::Command(command) => frame_step(command, &write_result(command)),
+            Entry::Output(text) => output(&remove_notices(text)),
+            Entry::Shown(text) => output(text),
         };
     }
-    out += "</div>\n";
-    for command in commands(terminal) {
-        for expected in unmet(command) {
-            // Readers have the run's output above; words that it contradicts need their attention.
-            let (open, summary) = match (expected.is_output, expected.verdict) {
-                (true, _) => ("", "The page shows another output"),
-                (_, Verdict::Doubtful) => (" open", "This may not be what the text expects"),
-                _ => (" open", "This is not what the text expects"),
-            };
-            let both = side_by_side(command, expected);
-            let _ = writeln!(out, "<details class=\"differs\"{open}>\n<summary>{summary}</summary>\n{both}</details>");
-        }
-    }
-    out
+    out + write_mark(terminal).as_str() + "</div>\n"
 }
 
-/// The expectations that readers see beside the run. A failed command needs no doubt to go with it.
+/// What a reader's terminal would show below a command.
+fn write_result(command: &Command) -> String {
+    if command.is_output_below || is_not_run(command) && !is_partly_run(command) {
+        return String::new();
+    }
+    let count = command.details.screens.len();
+    if count < 2 {
+        return output(&remove_notices(&command.output));
+    }
+
+    // The first screen, one from the middle and the last tell the story; the run viewer has all.
+    let mut places = vec![0, count / 2, count - 1];
+    places.dedup();
+    let write_screen = |place: usize| {
+        let screen = output(&remove_notices(&command.details.screens[place]));
+        format!("<div class=\"screen\"><p>Screen {} of {count}</p>{screen}</div>\n", place + 1)
+    };
+    places.into_iter().map(write_screen).collect()
+}
+
+fn remove_notices(output: &str) -> String {
+    Vec::from_iter(output.lines().filter(|line| !is_from_simulator(line) && !line.starts_with("wavetank: "))).join("\n")
+}
+
+/// The expectations that slides show beside the run. A failed command needs no doubt to go with it.
 pub(crate) fn unmet(command: &Command) -> impl Iterator<Item = &Expected> {
     command.expected.iter().filter(|expected| match expected.verdict {
         Verdict::Differs | Verdict::Outdated => true,
@@ -60,7 +75,7 @@ pub(crate) fn commands(terminal: &Terminal) -> impl Iterator<Item = &Command> {
 pub(crate) fn side_by_side(command: &Command, expected: &Expected) -> String {
     let side = |title: &str, body: String| format!("<div><h6>{title}</h6><div class=\"terminal\">{body}</div></div>\n");
     let (title, text) = match expected.is_output {
-        true => ("The page shows", output(&expected.text)),
+        true => ("The lesson shows", output(&expected.text)),
         false => ("The text expects", format!("<pre class=\"output words\">{}</pre>", escaped(&expected.text))),
     };
     let happened = format!("{}{}{}", typed(command), output(&command.output), ending(command));
@@ -69,26 +84,27 @@ pub(crate) fn side_by_side(command: &Command, expected: &Expected) -> String {
     format!("{why}<div class=\"sides\">\n{}{}</div>\n", side(title, text), side("This run", happened))
 }
 
-/// A command with its result.
+/// A command with its result and all that the simulator has said about it, for the author.
 pub(crate) fn step(command: &Command) -> String {
-    let class = match command.ending {
-        Ending::Failed(_) => "step failed",
-        Ending::LeftOut(_) => "step left-out",
+    let mut result = output(&command.output) + ending(command).as_str();
+    // The reason for which a command is left out is its assumption.
+    if !matches!(command.ending, Ending::LeftOut(_)) {
+        result.extend(command.assumed.iter().map(|text| note("assumed", "Assumed", text)));
+    }
+    result.extend(command.remarks.iter().map(|text| note("remark", "Note", text)));
+    frame_step(&Command { line: 0, ..command.clone() }, &result)
+}
+
+fn frame_step(command: &Command, result: &str) -> String {
+    let class = match (has_failed(command), is_not_run(command)) {
+        (true, _) => "step failed",
+        (_, true) => "step left-out",
         _ => "step",
     };
     let id = if command.line > 0 { format!(" id=\"line-{}\"", command.line) } else { String::new() };
     let mut out = format!("<div class=\"{class}\"{id} data-command=\"{}\">\n", escaped(&command.text));
-    out += &typed(command);
-    if !command.is_output_below {
-        out += &output(&command.output);
-    }
-    out += &ending(command);
-    // The reason for which a command is left out is its assumption.
-    if !matches!(command.ending, Ending::LeftOut(_)) {
-        out.extend(command.assumed.iter().map(|text| note("assumed", "Assumed", text)));
-    }
-    out.extend(command.remarks.iter().map(|text| note("remark", "Note", text)));
-    out + "</div>\n"
+    let _ = writeln!(out, "{}{result}</div>", typed(command));
+    out
 }
 
 fn typed(command: &Command) -> String {
@@ -98,7 +114,7 @@ fn typed(command: &Command) -> String {
 fn ending(command: &Command) -> String {
     match &command.ending {
         Ending::Done => String::new(),
-        Ending::KeptRunning => note("remark", "Keeps running", "this is its own terminal"),
+        Ending::KeptRunning => note("remark", "Keeps running", "in a terminal of its own"),
         Ending::Failed(code) => note("failed", "Failed", &format!("exit code {code}")),
         Ending::ExitCode(code) => note("remark", "Exit code", &code.to_string()),
         Ending::LeftOut(why) => note("assumed", "Not run", why),
