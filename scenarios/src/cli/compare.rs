@@ -184,7 +184,7 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, CommandError> 
     let Some((setting, values)) = &args.vary else {
         return match bases.len() {
             0 => Err(CommandError::user(
-                "nothing to compare: give --scheduler FILE for each configuration, or --vary NAME=A,B,C",
+                "nothing to compare: give --scheduler FILE for each configuration, or --vary NAME=A,B,C for a setting",
             )),
             _ => Ok(bases),
         };

@@ -136,7 +136,10 @@ fn prepare(args: &ExploreArgs, has_controller: bool) -> Result<(Script, Options,
         ));
     }
     if script.is_page() && !has_controller {
-        let message = format!("cannot explore the lesson {}: it has commands, not expectations", args.script.display());
+        let message = format!(
+            "cannot explore the lesson {}: `explore` needs a Rhai script with expectations",
+            args.script.display()
+        );
         return Err(CommandError::user(message)
             .with_hint("write a script with `wavetank new NAME`, or name a real controller with --controller"));
     }

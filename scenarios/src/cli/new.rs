@@ -185,7 +185,7 @@ fn next_steps(from: Option<&Script>, file: &str) -> String {
     if from.is_some_and(|from| from.name == SAMPLE_CLUSTER.name) {
         format!(
             "see what it contains: wavetank import {file}\n\
-             ask a question:       wavetank what-if --cluster {file} drain worker-2\n"
+             ask a question:       wavetank what-if {file} drain worker-2\n"
         )
     } else if from.is_some_and(|from| from.name.starts_with("exercises/")) {
         format!("do the exercises with: wavetank shell {file}\n")

@@ -64,8 +64,8 @@ not change its exit code.
 Examples:
   wavetank sweep my-lab.rhai --seeds 1..200
   wavetank sweep my-lab.rhai --set replicas=1,10,100 --profile laptop,production
-  wavetank sweep my-lab.rhai --compare --scheduler spread.yaml --scheduler pack.yaml
-  wavetank sweep my-lab.rhai --compare --vary strategy=LeastAllocated,MostAllocated --seeds 1..5
+  wavetank sweep my-lab.rhai --compare --set replicas=2,6
+  wavetank sweep my-lab.rhai --compare --scheduler spread.yaml --scheduler pack.yaml --seeds 1..5
   wavetank sweep my-lab.rhai --seeds 1..10000 --shard 2/8 --out results
 
 Exit codes:

@@ -121,7 +121,8 @@ fn hint_with_example(command: &Command, words: &[&str]) -> Option<Hint> {
     Some(Hint::new(format!("for example: `{example}`")))
 }
 
-/// The name of which `typed` is a misspelling, or else the beginning.
+/// The name of which `typed` is a misspelling, or else a shorter or a longer form.
 fn find_similar<'a>(typed: &str, names: Vec<&'a str>) -> Option<&'a str> {
-    closest(typed, names.iter().copied()).or_else(|| names.into_iter().find(|name| name.starts_with(typed)))
+    closest(typed, names.iter().copied())
+        .or_else(|| names.into_iter().find(|name| name.starts_with(typed) || name.len() > 2 && typed.starts_with(name)))
 }

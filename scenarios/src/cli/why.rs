@@ -31,7 +31,7 @@ cluster of more than 100 nodes, the report names the 20 best nodes and 20 nodes 
 Examples:
   wavetank why pod/web-0 Ready              what happened until the pod was ready?
   wavetank why pod/web-0 --scheduling       why is the pod on its node, or why is it pending?
-  wavetank why deployment/web --run my-lab  what happened in the latest rollout?
+  wavetank why deployment/web --run shop    what happened in the latest rollout?
   wavetank why pod/web-0 Deleted --as mermaid -o web-0.mmd
   wavetank why node/worker-2 Unknown --as waterfall -o node.png
   wavetank why pod/web-0 --scheduling --attempt 1 -o scores.svg -o scores.png

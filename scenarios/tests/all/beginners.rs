@@ -3,7 +3,7 @@
 use crate::folder::Folder;
 
 /// The command line, what is wrong, and what to type.
-const MISTAKES: [(&str, &str, &str); 40] = [
+const MISTAKES: [(&str, &str, &str); 42] = [
     ("chek deploy", "unrecognized subcommand 'chek'", "`wavetank check`"),
     ("get pods", "unrecognized subcommand 'get'", "`wavetank shell`"),
     ("apply -f deploy/web.yaml", "unrecognized subcommand 'apply'", "`wavetank shell`"),
@@ -19,7 +19,7 @@ const MISTAKES: [(&str, &str, &str); 40] = [
     ("check deploy --fail-on error", "invalid value 'error'", "write degraded, blocked or outage"),
     ("check deploy -o json", "unexpected argument '-o'", "`--json` prints JSON"),
     ("check deploy --context prod", "does not read a live cluster", "`wavetank import --help`"),
-    ("check broken.yaml", "it is not valid YAML", "broken.yaml, line 5"),
+    ("check broken.yaml", "it is not valid YAML", "check the line's indentation"),
     ("check values.yaml", "no Kubernetes objects found", "`wavetank check CHART --values values.yaml`"),
     ("check deploy drain worker-2", "drain: no such file", "`wavetank what-if deploy drain worker-2`"),
     ("what-if cluster.yaml", "a question is required", "`wavetank what-if cluster.yaml drain NODE`"),
@@ -33,8 +33,10 @@ const MISTAKES: [(&str, &str, &str); 40] = [
     ("run deploy/web.yaml", "looks like manifests", "`wavetank check deploy/web.yaml`"),
     ("run notes.md", "has no commands", "begins with ```sh"),
     ("run steps.sh", "is a shell script", "a file such as steps.md"),
-    ("book", "is named", "name a PATH"),
-    ("book leson.md", "there is no file or folder", "leson.md"),
+    ("book", "name the lessons", "`wavetank book lesson.md`"),
+    ("book lesson.md --output site", "unexpected argument", "did you mean `--out`?"),
+    ("test --update-snapshots", "unexpected argument", "did you mean `--update`?"),
+    ("book leson.md", "there is no file or folder", "did you mean lesson.md?"),
     ("export lesson.md", "not provided: --as", "`wavetank export lesson.md --as slides`"),
     ("chart lesson.md", "is a lesson, not the result of a run", "`wavetank run lesson.md`"),
     ("test", "no tests are named", "`wavetank test tests/`"),
@@ -47,7 +49,7 @@ const MISTAKES: [(&str, &str, &str); 40] = [
 ];
 
 #[test]
-fn forty_mistakes_lead_on_within_two_lines() {
+fn mistakes_lead_on_within_two_lines() {
     let folder = folder_of_beginner("beginners");
     let mut unhelpful = Vec::new();
     for (line, wrong, right) in MISTAKES {

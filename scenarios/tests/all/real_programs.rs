@@ -153,7 +153,7 @@ fn a_failure_or_another_program_keeps_the_earlier_recording() {
 
     let earlier = folder.read(RECORDING);
     install(&folder, "tool", "dd if=/dev/null of=big bs=1024 seek=20000");
-    record(&folder, "tool").ends(2).prints_error("more than 16 MiB");
+    record(&folder, "tool").ends(2).prints_error("the maximum of 16 MiB");
     assert_eq!(folder.read(RECORDING), earlier);
 }
 

@@ -230,10 +230,7 @@ fn searches_name_the_kind_of_their_time() {
 #[test]
 fn the_sample_cluster_answers_questions_in_both_spellings() {
     let folder = Folder::new("sample-cluster");
-    folder
-        .run("new shop --template sample-cluster")
-        .ends(0)
-        .says("wavetank what-if --cluster shop.yaml drain worker-2");
+    folder.run("new shop --template sample-cluster").ends(0).says("wavetank what-if shop.yaml drain worker-2");
     folder.run("new old.yaml --from sample-cluster").ends(0).says("wrote old.yaml");
     assert_eq!(folder.read("shop.yaml"), folder.read("old.yaml"));
     same_file(&folder, "rhai", "import shop.yaml -o", "import shop.yaml --script");

@@ -96,7 +96,7 @@ impl<'a> Stream<'a> {
             return Ok(Document { value, line, is_yaml: true });
         }
         let cause = match rest.starts_with("{{") {
-            true => "it is a template; render it first, as with helm template".to_owned(),
+            true => TEMPLATE.to_owned(),
             false => format!("it is not valid JSON: {error}"),
         };
         Err(ParseError { line: line + error.line() - 1, cause })
@@ -209,11 +209,14 @@ fn is_noise(line: &str) -> bool {
 }
 
 /// Errors of the YAML reader that quote the text, which may be a value of a Secret, with what is said instead.
-const QUOTING: [(&str, &str); 3] = [
+const QUOTING: [(&str, &str); 4] = [
+    ("mapping values are not allowed", "check the line's indentation; strings that contain `: ` need quotes"),
     ("unknown anchor", "it refers to an unknown anchor; strings that begin with * need quotes"),
     ("cannot decode", "a value does not have the type of its tag"),
     ("invalid map key", "a mapping is used as a key; strings that begin with { need quotes"),
 ];
+
+const TEMPLATE: &str = "it is a template; render it first, as with helm template, or name the folder with Chart.yaml";
 
 /// Translates `line 3: did not find expected key`, whose lines are those of the part.
 fn parse_error(part: &str, first: usize, error: &str) -> ParseError {
@@ -225,7 +228,7 @@ fn parse_error(part: &str, first: usize, error: &str) -> ParseError {
     let cause = QUOTING.iter().find(|(start, _)| cause.starts_with(start)).map_or(cause, |(_, plain)| plain);
     let last = 1 + newlines(part.trim_end());
     let cause = match () {
-        _ if part.contains("{{") => "it is a template; render it first, as with helm template".to_owned(),
+        _ if part.contains("{{") => TEMPLATE.to_owned(),
         // These are the parser's words.
         _ if cause.contains("recursion limit") || cause.contains("max depth") => "it is nested too deeply".to_owned(),
         _ if part

@@ -105,7 +105,7 @@ mod tests {
         assert_eq!(refused(b"a\nGr\xF6\xDFe"), "it is not text in UTF-8 (byte 0xF6 in line 2); save it as UTF-8");
         assert_eq!(refused(b"\xEF\xBB\xBF\xF6"), "it is not text in UTF-8 (byte 0xF6 in line 1); save it as UTF-8");
         assert!(refused(&[0xFF, 0xFE, 0, 0, b'a', 0, 0, 0]).contains("UTF-32"));
-        assert!(refused(&[0xFF, 0xFE, 0, 0xD8]).contains("nor in UTF-16LE"));
+        assert!(refused(&[0xFF, 0xFE, 0, 0xD8]).contains("begins like UTF-16LE"));
         assert!(refused(b"ELF\0\0").contains("zero bytes"));
     }
 }
