@@ -30,7 +30,11 @@ cp "$out/zone-loss/resilience.svg" docs/zone-loss.svg
 cp "$out/sweep/bands.svg" docs/sweep-bands.svg
 
 "$program" run -q scripts/lab/04-scheduler.rhai --format trace --out "$out/scheduler" >/dev/null
-"$program" explain pod/high-cpu-pod --run "$out/scheduler" -o docs/why-this-node.svg >/dev/null
+"$program" why pod/high-cpu-pod --scheduling --run "$out/scheduler" -o docs/why-this-node.svg >/dev/null
+
+"$program" new "$out/cluster" --template sample-cluster >/dev/null
+"$program" check "$out/cluster.yaml" --out "$out/check" >/dev/null
+cp "$out/check/check.svg" docs/check.svg
 
 for script in scripts/figures/*.rhai; do
   name=$(basename "$script" .rhai)
