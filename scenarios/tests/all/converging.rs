@@ -201,7 +201,7 @@ fn an_application_that_is_built_to_crash_does_until_it_is_mended() {
     assert!(draft.contains("base = \"alpine\"\nports = [5000]") && draft.contains("needs = { \"CURRENCY\""), "{draft}");
     folder.write("wavetank.toml", &draft);
     folder.run("test").ends(0);
-    folder.run("run a.md").says("CrashLoopBackOff").says("12 EUR");
+    folder.run("run a.md").says("0/1     Error").says("12 EUR");
 }
 
 #[test]

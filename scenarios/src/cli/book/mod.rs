@@ -106,8 +106,8 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     let place = Place::folder(out.clone());
     place.check()?;
     if args.paths.is_empty() && project.chapters()?.is_empty() {
-        return Err(CommandError::user("name the lessons to publish")
-            .with_hint("type `wavetank book lesson.md` or `wavetank book FOLDER`, or list `chapters` below [course] in wavetank.toml"));
+        let hint = "type `wavetank book lesson.md`, name a folder, or list `chapters` below [course] in wavetank.toml";
+        return Err(CommandError::user("name the lessons to publish").with_hint(hint));
     }
     let paths = if args.paths.is_empty() { vec![project.course_folder().path.join(".")] } else { args.paths.clone() };
     let sources = sources::find(&paths)?;
@@ -155,7 +155,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
         };
         // After --converge, the decisions at the end stand for the details, which the review page has.
         let details = if args.converge { String::new() } else { review::text(&chapter.lesson) };
-        print(&format!("{state:<14}{}\n{failed}{}", source.path.display(), details));
+        print(&format!("{state:<14}{}\n{failed}{details}", source.path.display()));
         site.chapters.push(chapter);
     }
     let draft = advise_author(&mut site, (&drafting, &user_files), &sources, &attempts, converged);
@@ -186,19 +186,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     }
     let written = output.finish();
     print(&format!("written       {}\n", out.join("index.html").display()));
-    if let Some(name) = site.review_file() {
-        print(&format!("to review     {}\n", out.join(name).display()));
-    }
-    if drafted.is_some() {
-        let (file, target) = (out.join(draft::FILE), shorten(&drafting.root.join(PROJECT_FILE)));
-        let used = if tried.is_some() { "; the site was built with it" } else { "" };
-        print(&format!("drafted       {}, to append to {}{used}\n", file.display(), target.display()));
-    }
-    if !site.patch.is_empty() {
-        let (file, root) = (out.join(corrections::FILE), shorten(&drafting.root));
-        let place = if root.as_os_str().is_empty() { String::new() } else { format!(" in {}", root.display()) };
-        print(&format!("corrections   {}, to apply with `git apply`{place}\n", file.display()));
-    }
+    print_advice(&site, &out, &drafting.root, drafted.as_ref().map(|_| tried.is_some()));
     if args.converge && !site.decisions.is_empty() {
         print("\nWhat only you can decide:\n");
         site.decisions.iter().for_each(|decisions| print(&review::write_decisions(decisions)));
@@ -229,6 +217,23 @@ fn advise_author(
     }
     site.patch = corrections::write_patch(files, &all_corrections, &drafting.root);
     draft
+}
+
+/// Names the files for the author. `is_draft_used` is `None` without a draft.
+fn print_advice(site: &Site, out: &Path, root: &Path, is_draft_used: Option<bool>) {
+    if let Some(name) = site.review_file() {
+        print(&format!("to review     {}\n", out.join(name).display()));
+    }
+    if let Some(is_used) = is_draft_used {
+        let (file, target) = (out.join(draft::FILE), shorten(&root.join(PROJECT_FILE)));
+        let used = if is_used { "; the site was built with it" } else { "" };
+        print(&format!("drafted       {}, to append to {}{used}\n", file.display(), target.display()));
+    }
+    if !site.patch.is_empty() {
+        let (file, root) = (out.join(corrections::FILE), shorten(root));
+        let place = if root.as_os_str().is_empty() { String::new() } else { format!(" in {}", root.display()) };
+        print(&format!("corrections   {}, to apply with `git apply`{place}\n", file.display()));
+    }
 }
 
 /// The name of the nearest folder that contains all paths.
