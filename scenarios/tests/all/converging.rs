@@ -19,6 +19,8 @@ fn students_get_one_mark_for_a_block_and_the_author_gets_the_details() {
         ("In a pipe", "kubectl get pod none | head -1"),
         ("Another program in a pipe", "cat none.txt | wc -l"),
         ("In a watch", "watch kubectl get pod none"),
+        ("In the background", "kubectl port-forward svc/none 8080:80 &"),
+        ("In a loop", "until kubectl get pod none; do sleep 60; done"),
         ("A list", "kubectl create namespace shop && helm list"),
     ];
     let folder = course("", &sections);
@@ -30,7 +32,7 @@ fn students_get_one_mark_for_a_block_and_the_author_gets_the_details() {
         marks.filter_map(|mark| Some(mark.split_once("<summary>")?.1.split_once('<')?.0.to_owned())).collect()
     };
     let marks = Vec::from_iter(site.split("<h2 ").skip(1).map(|section| list_marks(section).join(" ")));
-    assert_eq!(marks, ["", "Not run", "Failed", "Failed", "Failed", "Failed", "Not run"]);
+    assert_eq!(marks, ["", "Not run", "Failed", "Failed", "Failed", "Failed", "Failed", "Failed", "Not run"]);
     assert!(site.contains("namespace/shop created"), "{site}");
     assert!(!site.contains("not simulated") && !site.contains("a.md:") && !site.contains("assumed"), "{site}");
 
@@ -333,4 +335,14 @@ fn a_table_that_the_project_file_cannot_take_is_only_a_comment() {
     assert!(draft.contains("# [images.\"own:1\"]") && draft.contains("\"0s: 10s: late\""), "{draft}");
     folder.write("wavetank.toml", &format!("{own}{draft}"));
     folder.run("run a.md").ends(0);
+}
+
+#[test]
+fn a_lesson_that_deletes_its_own_namespace_passes_on_the_earlier_objects() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("a.md", &page(&[("One", "kubectl create configmap prices")]));
+    folder.write("b.md", &page(&[("Two", "kubectl create namespace trial\nkubectl delete namespace trial")]));
+    folder.write("c.md", &page(&[("Three", "kubectl get configmaps -o name")]));
+    folder.run("book . --converge").ends(0);
+    assert!(folder.read("site/c.html").contains("configmap/prices"));
 }

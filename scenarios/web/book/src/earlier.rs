@@ -22,7 +22,8 @@ pub(crate) fn leaves(lesson: &Lesson, remedy: &Remedy) -> bool {
 }
 
 /// The objects that exist at the end of a lesson that began with `objects`, each as kubectl announced it:
-/// `deployment.apps/web created`. The deletion of a namespace is taken to delete all of them.
+/// `deployment.apps/web created`. kubectl does not say in which namespace it creates an object, so the
+/// deletion of a namespace is taken to delete all that was created since that namespace.
 pub(crate) fn list_leftovers(lesson: &Lesson, mut objects: Vec<String>) -> Vec<String> {
     // A cleanup may have run last, wherever the lesson has it.
     let mut commands = Vec::from_iter(lesson.commands());
@@ -30,7 +31,10 @@ pub(crate) fn list_leftovers(lesson: &Lesson, mut objects: Vec<String>) -> Vec<S
     for line in commands.iter().flat_map(|command| command.output.lines()) {
         let deleted = line.split_once("\" deleted").and_then(|(object, _)| object.split_once(" \""));
         match deleted {
-            Some(("namespace", _)) => objects.clear(),
+            Some(("namespace", name)) => {
+                let start = objects.iter().rposition(|object| *object == format!("namespace/{name} created"));
+                objects.truncate(start.unwrap_or(objects.len()));
+            }
             Some((kind, name)) => objects.retain(|object| *object != format!("{kind}/{name} created")),
             None if line.ends_with(" created") && line.contains('/') => objects.push(line.to_owned()),
             None => {}

@@ -50,10 +50,12 @@ fn masked_error(command: &Command) -> Option<&str> {
         let has_start = ["error: ", "Error from server", "curl: ("].iter().any(|start| line.starts_with(start));
         has_start || line.contains(" is invalid: ") || line.ends_with(": No such file or directory")
     };
-    let mut lines = command.output.lines();
+    // Bash reports on its jobs in lines such as `[1] 3`.
+    let mut lines = command.output.lines().filter(|line| !line.starts_with('['));
+    let is_in_background = command.text.trim_end().ends_with('&');
     match command.ending {
         _ if command.text.contains("||") => None,
-        Ending::Done => lines.find(is_error).filter(|_| command.cause.is_some()),
+        Ending::Done => lines.find(is_error).filter(|_| command.cause.is_some() || is_in_background),
         // A watch may begin before its object exists, and may see it go.
         Ending::KeptRunning => lines.clone().next().filter(|_| lines.all(|line| is_error(&line))),
         _ => None,
@@ -98,7 +100,7 @@ impl<'a> Finding<'a> {
     pub fn is_problem(&self) -> bool {
         match self.expected {
             Some(expected) => matches!(expected.verdict, Verdict::Differs | Verdict::Doubtful),
-            None => matches!(self.command.ending, Ending::Failed(_)),
+            None => has_failed(self.command),
         }
     }
 
