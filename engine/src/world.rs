@@ -43,6 +43,7 @@ mod saved;
 mod sleeping_metrics;
 mod start_problems;
 mod startup;
+mod steering;
 mod stored;
 mod target_answers;
 mod traffic;

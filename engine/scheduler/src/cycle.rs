@@ -54,6 +54,9 @@ pub(super) struct Binding {
 impl Scheduler {
     /// Starts a cycle for the next pod, if none is running.
     pub(super) fn begin_cycle(&mut self, setup: &Setup, out: &mut Effects) {
+        if self.steering.as_ref().is_some_and(|steering| steering.is_held) {
+            return;
+        }
         while self.running.is_none() && self.leader.leading() && self.synced() {
             let Some(waiting) = self.queue.pop() else { return };
             let (pod, uid) = (waiting.pod.clone(), waiting.pod.uid);
@@ -91,7 +94,10 @@ impl Scheduler {
         let explain = setup.trace == TraceLevel::Full;
         let cycle = Cycle { pod: &pod, profile, explain };
         let mut draw = |n| setup.rng("kube-scheduler", "tie", &pod.key.name, 0).below(n);
-        let mut decision = cycle.run(&mut self.cache, &mut self.start, &mut draw);
+        let mut decision = match &self.steering {
+            Some(steering) => steering.decide(&pod, profile, &mut self.cache),
+            None => cycle.run(&mut self.cache, &mut self.start, &mut draw),
+        };
         let mut offset = |n| setup.rng("kube-scheduler", "preemption", &pod.key.name, attempt.into()).below(n);
         let post_filter = (decision.chosen.is_none() && decision.nodes > 0 && decision.failure.is_none())
             .then(|| post_filter(&cycle, &mut decision, &mut self.cache, &mut offset));

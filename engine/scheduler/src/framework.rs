@@ -79,6 +79,12 @@ impl Cycle<'_> {
         decision
     }
 
+    /// Runs the cycle without ending the search early, however large the cluster is.
+    pub(super) fn run_on_all_nodes(&self, cache: &mut Cache) -> Decision {
+        let profile = &Profile { percentage_of_nodes_to_score: 100, ..self.profile.clone() };
+        Cycle { profile, ..*self }.run(cache, &mut 0, &mut |_| 0)
+    }
+
     fn decide(
         &self,
         cache: &Cache,

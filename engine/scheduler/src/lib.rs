@@ -25,6 +25,7 @@ pub mod plugins;
 pub mod preemption;
 mod queue;
 pub mod reasons;
+mod steering;
 mod verdict;
 mod victim_deletion;
 mod watching;
@@ -38,6 +39,7 @@ use self::config::SchedulerConfiguration;
 use self::cycle::{Binding, Running};
 use self::informers::Informers;
 use self::queue::{Context, SchedulingQueue};
+pub use self::steering::Steering;
 use self::victim_deletion::{Preempting, VictimDeletion};
 use kernel::{Duration, Endpoint, Instant, Lookup};
 use objects::event::EventType;
@@ -69,6 +71,7 @@ pub struct Scheduler {
     informers: Informers,
     /// Whether the cluster may have CSINodes.
     has_csi_nodes: bool,
+    steering: Option<Arc<Steering>>,
     cache: Cache,
     /// The node of each bound or assumed pod.
     placed: Lookup<Uid, Placed>,
@@ -110,6 +113,7 @@ impl Scheduler {
             host,
             informers: Informers::new(),
             has_csi_nodes: false,
+            steering: None,
             cache: Cache::default(),
             placed: Lookup::default(),
             queue: SchedulingQueue::default(),
@@ -140,6 +144,16 @@ impl Scheduler {
     #[doc(hidden)]
     pub fn set_has_csi_nodes(&mut self, has_csi_nodes: bool) {
         self.has_csi_nodes = has_csi_nodes;
+    }
+
+    #[doc(hidden)]
+    pub fn steer(&mut self, steering: Arc<Steering>) {
+        self.steering = Some(steering);
+    }
+
+    #[doc(hidden)]
+    pub fn steering(&self) -> Option<&Steering> {
+        self.steering.as_deref()
     }
 
     /// Handles an event.
@@ -219,9 +233,10 @@ impl Scheduler {
     pub fn crash(&mut self, setup: &Setup) {
         let me = self.me();
         let Some(spec) = setup.schedulers.get(usize::from(me)) else { return };
-        let mut connection = std::mem::replace(self, Scheduler::new(me, spec, setup)).connection;
-        connection.reopen();
-        self.connection = connection;
+        let crashed = std::mem::replace(self, Scheduler::new(me, spec, setup));
+        self.steering = crashed.steering;
+        self.connection = crashed.connection;
+        self.connection.reopen();
     }
 
     pub fn next_request(&self) -> u64 {

@@ -377,7 +377,7 @@ pub mod controllers {
 pub mod scheduler {
     pub use crate::protocol::scheduler::config;
     pub use crate::protocol::scheduler::profile;
-    pub use scheduler::{Scheduler, SchedulerEvent};
+    pub use scheduler::{Scheduler, SchedulerEvent, Steering};
 
     pub mod cache {
         pub use scheduler::cache::{Budget, Cache};
