@@ -140,7 +140,7 @@ fn pods_that_happen_to_share_a_node_are_no_harm_of_a_new_image() {
     folder.write("apps.yaml", &apps.replace(":1'", ":2'"));
 
     let change = &drains(&folder, "--json").ends(0).json()["change"];
-    assert_ne!(change["by_chance"], json!([]));
+    assert_eq!(change["worse"], json!([]));
     assert_eq!(change["better"], json!([]));
 }
 

@@ -200,7 +200,7 @@ fn stays_on_lost_node(pod: &Pod) -> bool {
 }
 
 /// Whether a workload's template has a `nodeName`. Its pods do not tell, since each gets one when it is scheduled.
-pub(crate) fn names_node(world: &World, who: &Subject) -> bool {
+fn names_node(world: &World, who: &Subject) -> bool {
     let kinds = [Kind::Deployment, Kind::StatefulSet, Kind::ReplicaSet];
     let object = kinds.into_iter().find(|kind| kind.name() == who.kind).and_then(|kind| world.object(kind, &who.key()));
     object.is_some_and(|it| {

@@ -10,6 +10,7 @@ use import::derive::UnmetNeed;
 use references::{Evidence, FieldPath, Manifest};
 use simulation::findings::change::to_subject;
 use verdict::{Effect, Finding, FindingName, Subject, Verdict};
+use what_if::cluster::Cluster;
 use what_if::error::AnswerError;
 use what_if::question::changes::ask_about;
 
@@ -19,8 +20,9 @@ use crate::changed_lines::{ChangedLines, Clues};
 use crate::comparison::Comparison;
 use crate::edits::{Difference, Edit, list_differences, name_field};
 use crate::entries::{Entry, Status};
+use crate::placements::crowded;
 use crate::places::{Place, Places};
-use crate::plan::Kind;
+use crate::plan::{Kind, Scope};
 use crate::survey::Survey;
 
 /// After so many undone changes, the remaining findings get an edit only if that needs no experiment.
@@ -29,6 +31,7 @@ const MAX_EXPERIMENTS: usize = 24;
 const MAX_FAILURES: usize = 6;
 
 pub(crate) struct Blame<'a> {
+    cluster: &'a Cluster,
     sides: &'a BothSides,
     survey: &'a Survey,
     places: &'a Places,
@@ -43,6 +46,7 @@ impl<'a> Blame<'a> {
     /// `survey` has the failures after the change, still with their forks.
     pub fn add_edits(
         entries: &mut [Entry],
+        cluster: &'a Cluster,
         (sides, comparison): (&'a BothSides, &Comparison),
         survey: &'a Survey,
         places: &'a Places,
@@ -54,7 +58,8 @@ impl<'a> Blame<'a> {
         }
         let differences = list_differences(&sides.change, &comparison.objects);
         let lines = ChangedLines::of(&places.edited_files);
-        let mut blame = Blame { sides, survey, places, differences, lines, experiments: 0, culprits: BTreeSet::new() };
+        let mut blame =
+            Blame { cluster, sides, survey, places, differences, lines, experiments: 0, culprits: BTreeSet::new() };
         for entry in own {
             match blame.find_edit(entry) {
                 Err(AnswerError::Interrupted) => break,
@@ -218,8 +223,7 @@ impl<'a> Blame<'a> {
         asked.question.steps.insert_str(0, &self.sides.node_steps);
 
         let making = self.survey.all().find(|tried| tried.failure.kind == Kind::Change).expect("the change was made");
-        let with_seed = making.forks.iter().find(|fork| entry.run.is_some_and(|(_, seed)| seed == fork.seed));
-        let (made, fork) = with_seed.unwrap_or(&making.forks[0]).make_change(&asked)?;
+        let (made, fork) = making.forks[0].make_change(&asked)?;
 
         // Half of a rename may be refused. The finding is then only hidden.
         let is_new =
@@ -229,6 +233,15 @@ impl<'a> Blame<'a> {
         }
         if entry.kinds.contains(&Kind::Change) {
             return Ok(has_finding(&made.verdict, entry));
+        }
+
+        let fork = fork.with_seed(entry.run.map_or(fork.seed, |(_, seed)| seed));
+        if entry.run.is_some_and(|(rank, _)| self.survey.at(rank).is_crowded) {
+            let (finding, kind) = entry.worst.as_ref().expect("the entry was judged");
+            let workloads = finding.peers.iter().chain([&entry.who]).cloned().collect();
+            let scope = Scope { kinds: vec![*kind], ..Scope::default() };
+            let survey = crowded::try_failures(self.cluster, &fork, &workloads, &scope)?;
+            return Ok(survey.all().flat_map(|tried| &tried.by_seed).any(|(_, verdict)| has_finding(verdict, entry)));
         }
 
         // The last kinds are the trials and the upgrade, which depend least on where pods have landed.

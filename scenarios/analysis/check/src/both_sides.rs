@@ -14,10 +14,12 @@ use what_if::question::trials::roll_out;
 use what_if::remedy::Aim;
 use what_if::{Asked, SETTLE};
 
-use crate::comparison::{Comparison, Objection, Side};
-use crate::placement::Placement;
+use crate::comparison::{Comparison, Objection};
+use crate::placements::{crowded, kept};
 use crate::plan::{Failure, Kind, Scope};
 use crate::reach::Reach;
+use crate::severity::Severity;
+use crate::side::{Side, list_singles};
 use crate::survey::{CheckError, Shortcuts, Survey, Tried};
 
 /// A change whose effect on the failures is wanted.
@@ -38,19 +40,19 @@ impl BothSides {
     pub(crate) fn tried(
         &self,
         cluster: &Cluster,
-        forks: &[Fork],
+        seeds: &[u64],
         scope: &Scope,
     ) -> Result<(Survey, Comparison), CheckError> {
         // What was under way when the cluster was saved is no effect of the change.
-        let (settled, old) = Fork::all_after(forks, SETTLE)?;
-        let plan = Plan::of(&self.change, &old[0].session());
+        let (settled, old) = cluster.start_steered()?.after(SETTLE)?;
+        kept::remember_homes(&mut old.session());
+        let plan = Plan::of(&self.change, &old.session());
         let mut asked = ask_about(&self.change);
         asked.question.steps.insert_str(0, &self.node_steps);
-        let (runs, new) = Fork::all_changed(&old, |fork| fork.make_change(&asked))?;
-
-        let existing = old[0].workloads();
-        let remaining = new[0].workloads();
-        let making = Tried::of(Failure { kind: Kind::Change, question: "the change".to_owned() }, asked, &old, runs);
+        // The cluster after the change is the same for all seeds too.
+        let (made, new) = old.make_change(&asked)?;
+        let failure = Failure { kind: Kind::Change, question: "the change".to_owned() };
+        let making = Tried::of(failure, asked, std::slice::from_ref(&old), vec![made]);
 
         // A custom resource can go wrong although the simulated cluster does not store it.
         let mut objects = plan.list_objects();
@@ -68,41 +70,93 @@ impl BothSides {
             is_empty,
             has_base: self.has_base,
             verdict: making.verdict.clone(),
-            always_interrupted: always_interrupted(&making, &old)?,
             objections: making.findings().filter_map(|one| Objection::of(&one.worst)).collect(),
-            exceptions_before: settled[0].verdict.exceptions.clone(),
-            deleted: existing.difference(&remaining).cloned().collect(),
+            exceptions_before: settled.verdict.exceptions,
+            deleted: old.workloads().difference(&new.workloads()).cloned().collect(),
             ..Comparison::default()
         };
+        compare_with_restart(&making, &mut comparison)?;
         // The probes of either revision tell how long a program needs.
-        for (old, new) in old.iter().zip(&new) {
-            copy_suggested_starts(&new.session(), &mut old.session());
-        }
+        copy_suggested_starts(&new.session(), &mut old.session());
 
-        let old_placement = Placement::of(&old[0]);
-        let new_placement = Placement::of(&new[0]);
-        let reach = Reach::of(&comparison.objects, (&old, &old_placement), (&new, &new_placement));
+        let (old, new) = kept::align_sides(&old, &new, cluster.derived().is_some())?;
+        let reach = Reach::of(&comparison.objects, &old.session(), &new.session());
+        let [old, new] = [old, new].map(|fork| Vec::from_iter(seeds.iter().map(|seed| fork.with_seed(*seed))));
 
         let shortcuts = Shortcuts { may_omit: &|who| !reach.has_workload(who), known: BTreeMap::new() };
         let mut after = Survey::with(cluster, &new, scope, &shortcuts)?;
-        let before =
+        let mut before =
             if is_unaltered { after.clone() } else { without_change(cluster, &old, scope, &reach, &mut after)? };
         after.plan.assumed.extend(of_new_nodes(&cluster.nodes, &new[0]));
 
-        let mut old_ports = collect_weak_ports(&before, &old);
-        let mut new_ports = collect_weak_ports(&after, &new);
-        if before.not_reached + after.not_reached == 0 {
-            try_missing_rollouts(&before, &old, &new_ports, &mut old_ports)?;
-            try_missing_rollouts(&after, &new, &old_ports, &mut new_ports)?;
+        if !is_unaltered && before.not_reached + after.not_reached == 0 {
+            let compared = add_crowded(cluster, scope, &reach, (&mut before, &old[0]), (&mut after, &new[0]))
+                .and_then(|()| self.compare_surveys(&mut comparison, (&before, &old), (&after, &new)));
+            match compared {
+                Err(AnswerError::Interrupted) => before.not_reached += 1,
+                other => other?,
+            }
+            keep_crowded_differences(&comparison, [&mut before, &mut after]);
         }
-        comparison.compare(
-            &Side { survey: &before, workloads: existing, placement: old_placement, weak_ports: old_ports },
-            &Side { survey: &after, workloads: remaining, placement: new_placement, weak_ports: new_ports },
-            self.counts_added,
-        );
         comparison.before = before;
         after.trials.insert(0, making);
         Ok((after, comparison))
+    }
+
+    fn compare_surveys(
+        &self,
+        comparison: &mut Comparison,
+        (before, old): (&Survey, &[Fork]),
+        (after, new): (&Survey, &[Fork]),
+    ) -> Result<(), AnswerError> {
+        let mut old_ports = collect_weak_ports(before, old);
+        let mut new_ports = collect_weak_ports(after, new);
+        try_missing_rollouts(before, old, &new_ports, &mut old_ports)?;
+        try_missing_rollouts(after, new, &old_ports, &mut new_ports)?;
+        let before = Side::new(before, &old[0], old_ports);
+        let after = Side::new(after, &new[0], new_ports);
+        comparison.compare(&before, &after, self.counts_added)
+    }
+}
+
+/// Tries the workloads that the change concerns in their least favourable placement. A single replica has no other.
+fn add_crowded(
+    cluster: &Cluster,
+    scope: &Scope,
+    reach: &Reach,
+    (before, old): (&mut Survey, &Fork),
+    (after, new): (&mut Survey, &Fork),
+) -> Result<(), AnswerError> {
+    if cluster.derived().is_none() {
+        return Ok(());
+    }
+    let singles = &list_singles(before) | &list_singles(after);
+    let mut workloads = &old.workloads() | &new.workloads();
+    workloads.retain(|who| reach.has_workload(who) && !singles.contains(who));
+
+    let old = crowded::try_failures(cluster, old, &workloads, scope)?;
+    let new = crowded::try_failures(cluster, new, &workloads, scope)?;
+    if old.not_reached + new.not_reached > 0 {
+        return Err(AnswerError::Interrupted);
+    }
+    after.unanswered.extend(old.unanswered.into_iter().chain(new.unanswered));
+    before.crowded = old.failures;
+    after.crowded = new.failures;
+    Ok(())
+}
+
+/// Most workloads are down when their pods are crowded. The report shows that only where the change has caused it.
+fn keep_crowded_differences(comparison: &Comparison, [before, after]: [&mut Survey; 2]) {
+    let mut differing = BTreeSet::new();
+    for one in comparison.worse.iter().chain(&comparison.accepted) {
+        differing.extend(one.crowded_kinds.iter().map(|kind| (&one.who, *kind)));
+    }
+    for survey in [before, after] {
+        for tried in &mut survey.crowded {
+            let kind = tried.failure.kind;
+            tried.keep_workloads(|who| differing.contains(&(who, kind)));
+        }
+        survey.crowded.retain(|tried| tried.findings().next().is_some());
     }
 }
 
@@ -134,7 +188,7 @@ fn without_change(
 /// The ports at which each workload answers, with the gaps that any failure or trial has shown there.
 fn collect_weak_ports(survey: &Survey, forks: &[Fork]) -> BTreeMap<Subject, WeakPorts> {
     let mut all = verdict::list_served_ports(&forks[0].session());
-    for tried in survey.all() {
+    for tried in survey.all().filter(|tried| !tried.is_crowded) {
         add_weak_ports(tried, &mut all);
     }
     all
@@ -167,8 +221,9 @@ fn try_missing_rollouts(
     Ok(())
 }
 
-/// The workloads that the change interrupts for a while, and that a mere restart interrupts no less.
-fn always_interrupted(making: &Tried, old: &[Fork]) -> Result<BTreeSet<Subject>, AnswerError> {
+/// Finds the workloads that the change interrupts for a while, and that a mere restart of the base harms no less.
+fn compare_with_restart(making: &Tried, comparison: &mut Comparison) -> Result<(), AnswerError> {
+    let old = &making.forks;
     let is_about_pods = |finding: &&Finding| {
         finding.is_serious() && Aim::of(finding) == Some(Aim::Pods) && !finding.effect.is_objection()
     };
@@ -178,20 +233,32 @@ fn always_interrupted(making: &Tried, old: &[Fork]) -> Result<BTreeSet<Subject>,
     let with_rollouts = BTreeSet::from_iter(old[0].session().list_workloads());
     interrupted.retain(|who| with_rollouts.contains(who));
     if interrupted.is_empty() {
-        return Ok(interrupted);
+        return Ok(());
     }
 
     let control = rollout(&interrupted, old)?;
     for finding in serious() {
         let is_as_often = |other: &Finding| other.at_minimum.is_none() || finding.at_minimum.is_some();
         let is_as_bad = |other: &Finding| {
-            other.who == finding.who && !other.loses_requests() && other.level >= finding.level && is_as_often(other)
+            other.who == finding.who
+                && !other.loses_requests()
+                && Severity::of(other) >= Severity::of(finding)
+                && is_as_often(other)
         };
         if !is_of_rollout(finding) || !control.findings().any(|one| is_as_bad(&one.worst)) {
             interrupted.remove(&finding.who);
         }
     }
-    Ok(interrupted)
+    for after in making.findings().filter(|one| is_about_pods(&&one.worst) && interrupted.contains(&one.worst.who)) {
+        let own = control.findings().filter(|one| one.worst.who == after.worst.who);
+        if let Some(before) = own.max_by_key(|one| Severity::of(&one.worst))
+            && before.worst.until_end
+        {
+            comparison.add_trade(Kind::Change, before, after);
+        }
+    }
+    comparison.always_interrupted = interrupted;
+    Ok(())
 }
 
 fn rollout(workloads: &BTreeSet<Subject>, forks: &[Fork]) -> Result<Tried, AnswerError> {

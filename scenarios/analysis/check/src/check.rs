@@ -106,7 +106,7 @@ impl Check {
         let mut findings = entries::of(&survey, change.as_ref(), &coverage, &options.places);
         let unavoidable = findings.extract_if(.., |entry| entry.is_unavoidable()).collect();
         if let Some(change) = options.change.as_ref().zip(change.as_ref()) {
-            Blame::add_edits(&mut findings, change, &survey, &options.places)?;
+            Blame::add_edits(&mut findings, cluster, change, &survey, &options.places)?;
         }
         let timeline = timeline(&survey, &findings)?;
         let mut causes = causes::of(&survey);
@@ -184,10 +184,10 @@ impl Check {
 /// The failures and the comparison. After an interruption there is none, and the words say which side the failures are
 /// of: one that only one side has would pass for a difference.
 fn surveyed(cluster: &Cluster, options: &Options) -> Result<(Survey, Option<Comparison>, &'static str), CheckError> {
-    let forks = cluster.start(&options.seeds, &[])?;
-    let compared = options.change.as_ref().map(|change| change.tried(cluster, &forks, &options.scope)).transpose()?;
+    let compared =
+        options.change.as_ref().map(|change| change.tried(cluster, &options.seeds, &options.scope)).transpose()?;
     let (survey, change, side) = match compared {
-        None => (Survey::of(cluster, &forks, &options.scope)?, None, ""),
+        None => (Survey::of(cluster, &cluster.start(&options.seeds, &[])?, &options.scope)?, None, ""),
         Some((after, change)) if after.not_reached + change.before.not_reached == 0 => (after, Some(change), ""),
         Some((after, change)) if change.is_empty => (after, None, " without the change"),
         Some((after, _)) => (after, None, " with the change"),
@@ -202,7 +202,7 @@ fn surveyed(cluster: &Cluster, options: &Options) -> Result<(Survey, Option<Comp
 fn coverage(survey: &Survey, change: Option<&Comparison>) -> Coverage {
     let mut coverage = Coverage::default();
     // The trials move pods to nodes of their own, where one that never ran may run.
-    let is_usual = |tried: &&Tried| tried.failure.kind <= Kind::Change;
+    let is_usual = |tried: &&Tried| tried.failure.kind <= Kind::Change && !tried.is_crowded;
     survey.all().filter(is_usual).for_each(|tried| coverage.add(&tried.verdict.coverage));
     let Some(change) = change else { return coverage };
 

@@ -1,20 +1,22 @@
 //! What a change makes worse or better.
 //!
-//! A rollout moves pods to other nodes, so failures are not compared one by one. For each workload and each kind of
-//! failure, its serious findings before the change are compared with those after it. Lost requests are
-//! compared by port, entrance and cause instead, so a new cause counts also where requests were lost before.
+//! For each workload and each kind of failure, its serious findings before the change are compared with those after
+//! it. A new finding counts unless the base shows it too, or it replaces a greater harm.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use simulation::policy::Exception;
 use verdict::seeds::{Recurring, Verdicts};
-use verdict::{Effect, Finding, FindingName, Level, Note, Subject, WeakPorts};
+use verdict::{Effect, Finding, FindingName, Level, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
+use what_if::error::AnswerError;
 
 use crate::causes::cause;
-use crate::placement::Placement;
 use crate::plan::Kind;
+use crate::races::{Repeats, may_be_race};
+use crate::severity::{Severity, holds_up};
+use crate::side::{Found, Side};
 use crate::survey::Survey;
 
 #[derive(Clone, Default, Serialize)]
@@ -33,7 +35,7 @@ pub struct Comparison {
     pub has_base: bool,
     /// The verdict on making it, without the workloads that it deletes.
     pub verdict: Verdicts,
-    /// Workloads that any rollout interrupts as this one does.
+    /// Workloads that any rollout interrupts as this one does, or whose rollouts did greater harm.
     pub always_interrupted: BTreeSet<Subject>,
     /// What the API server has refused or ignored.
     pub objections: Vec<Objection>,
@@ -46,7 +48,9 @@ pub struct Comparison {
     pub added: Vec<Difference>,
     /// What would be worse if the team did not accept it.
     pub accepted: Vec<Difference>,
-    /// What is worse only because pods have landed elsewhere.
+    /// New findings that replace a greater harm.
+    pub traded: Vec<Trade>,
+    /// New findings that the base shows with another seed.
     pub by_chance: Vec<Difference>,
     /// The failures without the change.
     #[serde(skip)]
@@ -94,6 +98,9 @@ pub struct Difference {
     /// Whether the change creates it.
     pub is_new: bool,
     pub kinds: Vec<Kind>,
+    /// Those of them in which it takes the least favourable placement.
+    #[serde(skip)]
+    pub(crate) crowded_kinds: Vec<Kind>,
     /// `None`: no serious finding.
     pub before: Option<Level>,
     pub after: Option<Level>,
@@ -103,104 +110,131 @@ pub struct Difference {
     pub finding: Recurring,
 }
 
-/// The cluster before or after a change.
-pub(crate) struct Side<'a> {
-    pub survey: &'a Survey,
-    pub workloads: BTreeSet<Subject>,
-    pub placement: Placement,
-    /// Of each workload that serves requests.
-    pub weak_ports: BTreeMap<Subject, WeakPorts>,
+/// A workload has a smaller harm instead of a greater one.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Trade {
+    pub who: Subject,
+    pub kinds: BTreeSet<Kind>,
+    pub before: Recurring,
+    pub after: Recurring,
 }
 
-/// A finding with its question.
-type Found<'a> = (&'a str, &'a Recurring);
+/// For each renamed workload, its name on the other side.
+type Names<'a> = BTreeMap<&'a Subject, &'a Subject>;
 
 impl Comparison {
     /// Adds the differences. `counts_added`: whether the weak points of an added workload count as worse.
-    pub(crate) fn compare(&mut self, before: &Side<'_>, after: &Side<'_>, counts_added: bool) {
-        let old = serious_findings(before.survey);
-        let new = serious_findings(after.survey);
-        let renamed = if counts_added { BTreeMap::new() } else { renamed(before, after) };
-        let forwards = before.placement.step_to(&after.placement);
-        let backwards = after.placement.step_to(&before.placement);
-        let omitted = after.survey.plan.omitted_singles();
-
-        let is_kept = |who: &Subject| after.workloads.contains(who) || !before.workloads.contains(who);
-        for &(who, kind) in BTreeSet::from_iter(old.keys().chain(new.keys()).filter(|(who, _)| is_kept(who))) {
-            if matches!(kind, Kind::Node | Kind::Drain) && omitted.contains(who) {
-                continue;
-            }
-
-            let old_name = renamed.get(who).copied().unwrap_or(who);
-            let was = old.get(&(old_name, kind)).map_or(&[][..], Vec::as_slice);
-            let is = new.get(&(who, kind)).map_or(&[][..], Vec::as_slice);
-            // A workload that is scaled up from zero had no weak points only because it had no pods.
-            let is_started = after.placement.images(who).is_some() && before.placement.images(old_name).is_none();
-            let is_new = after.workloads.contains(who) && (is_started || !before.workloads.contains(old_name));
-            let difference = |(question, finding): &Found<'_>, level: Option<Level>| Difference {
-                who: who.clone(),
-                is_new,
-                kinds: vec![kind],
-                before: worst_level(&select_comparable(was, &finding.worst, kind)),
-                after: level,
-                cause: cause(&finding.worst, kind),
-                question: (*question).to_owned(),
-                finding: (*finding).clone(),
-            };
-
-            // A cut to one replica counts also if all pods happened to share a node before.
-            let is_cut =
-                |one: &Finding| one.name == FindingName::SingleReplica && before.placement.has_several(old_name);
-            let mut is_worse = false;
-            for found in is {
-                let finding = &found.1.worst;
-                let is_more = before.lacks(old_name, finding, after, was, kind) || is_cut(finding) && !is_single(was);
-                if !is_more || self.has_own(finding, kind) {
-                    continue;
-                }
-
-                let is_explained =
-                    finding.has_gap() || self.stops_sooner(finding, kind) || forwards.explains(old_name, finding, kind);
-                let is_added = is_new || finding.has_gap() && !before.weak_ports.contains_key(old_name);
-                let list = if !is_explained {
-                    // These trials leave nothing to chance.
-                    if matches!(kind, Kind::MassDrain | Kind::Crowding) {
-                        continue;
-                    }
-                    &mut self.by_chance
-                } else if finding.accepted.is_some() {
-                    &mut self.accepted
-                } else if is_added && !counts_added && !(holds_up(finding) && kind.is_failure()) {
-                    &mut self.added
-                } else {
-                    &mut self.worse
-                };
-                add(list, difference(found, Some(finding.level)));
-                is_worse |= is_explained;
-            }
-
-            let is_relieved = |(_, one): &&Found<'_>| match one.worst.has_gap() {
-                true => after.weak_ports.contains_key(who) && after.lacks(who, &one.worst, before, is, kind),
-                false => after.lacks(who, &one.worst, before, is, kind) && backwards.explains(who, &one.worst, kind),
-            };
-            // A workload that is scaled to zero is no better for having no pods to lose.
-            let is_stopped = after.placement.images(who).is_none() && before.placement.images(old_name).is_some();
-            if let Some(found) = was.iter().find(is_relieved).filter(|_| !is_worse && !is_stopped) {
-                add(&mut self.better, difference(found, worst_level(&select_comparable(is, &found.1.worst, kind))));
-            }
-        }
+    pub(crate) fn compare(
+        &mut self,
+        before: &Side<'_>,
+        after: &Side<'_>,
+        counts_added: bool,
+    ) -> Result<(), AnswerError> {
+        let old_names = if counts_added { Names::new() } else { after.list_renamed(before) };
+        let new_names = old_names.iter().map(|(new, old)| (*old, *new)).collect();
+        let mut old = Repeats::new(before);
+        let mut new = Repeats::new(after);
+        self.add_harms(&mut old, &mut new, &old_names, counts_added)?;
+        self.add_improvements(&mut old, &mut new, &new_names)?;
 
         for list in [&mut self.worse, &mut self.better, &mut self.added, &mut self.accepted, &mut self.by_chance] {
             list.shared_sort_by(|a, b| a.finding.worst.by_harm(&b.finding.worst));
         }
+        Ok(())
     }
 
-    /// Whether an evicted pod no longer serves until its successor is ready. Where the pod has landed does not matter.
-    fn stops_sooner(&self, finding: &Finding, kind: Kind) -> bool {
-        let is_shorter = |note: &Note| note.who == finding.who && note.prevents.contains(&FindingName::StopsTooEarly);
-        matches!(kind, Kind::Drain | Kind::Upgrade)
-            && finding.name == FindingName::SingleReplica
-            && self.verdict.notes.iter().any(is_shorter)
+    fn add_harms(
+        &mut self,
+        old: &mut Repeats<'_>,
+        new: &mut Repeats<'_>,
+        old_names: &Names<'_>,
+        counts_added: bool,
+    ) -> Result<(), AnswerError> {
+        let before = old.side;
+        let after = new.side;
+        for Novel { found, other_name, is_in_doubt } in list_novel(after, before, old_names) {
+            let finding = found.finding();
+            let who = &finding.who;
+            let kind = found.tried.failure.kind;
+            if self.has_own(finding, kind) || before.workloads.contains(who) && !after.workloads.contains(who) {
+                continue;
+            }
+            if let Some(replaced) = before.find_replaced(other_name, found, after) {
+                self.add_trade(kind, replaced.recurring, found.recurring);
+                continue;
+            }
+
+            // A workload that is scaled up from zero had no weak points only because it had no pods.
+            let is_started = after.has_pods(who) && !before.has_pods(other_name);
+            let is_new = after.workloads.contains(who) && (is_started || !before.workloads.contains(other_name));
+            let is_mended = !is_new && before.was_untried(other_name, kind) && !after.was_untried(who, kind);
+            let is_added = is_new || finding.has_gap() && !before.weak_ports.contains_key(other_name);
+            let list = if !is_new && !is_mended && is_in_doubt && new.is_chance(found, old, other_name)? {
+                &mut self.by_chance
+            } else if finding.accepted.is_some() {
+                &mut self.accepted
+            } else if is_mended || is_added && !counts_added && !(holds_up(finding) && kind.is_failure()) {
+                &mut self.added
+            } else {
+                &mut self.worse
+            };
+            let level_before = find_level(before, other_name, found);
+            add(list, Difference { is_new: is_new || is_mended, before: level_before, ..Difference::of(found) });
+        }
+        Ok(())
+    }
+
+    fn add_improvements(
+        &mut self,
+        old: &mut Repeats<'_>,
+        new: &mut Repeats<'_>,
+        new_names: &Names<'_>,
+    ) -> Result<(), AnswerError> {
+        let before = old.side;
+        let after = new.side;
+        let mut decided = BTreeSet::new();
+        for one in self.worse.iter().chain(&self.accepted).chain(&self.added) {
+            decided.extend(one.kinds.iter().map(|kind| (one.who.clone(), *kind)));
+        }
+
+        for Novel { found, other_name: who, is_in_doubt } in list_novel(before, after, new_names) {
+            let finding = found.finding();
+            let kind = found.tried.failure.kind;
+            // A workload that is deleted, broken or scaled to zero is no better for having no pods to lose.
+            let is_gone = before.workloads.contains(&finding.who) && !after.workloads.contains(who)
+                || after.was_untried(who, kind)
+                || finding.has_gap() && !after.weak_ports.contains_key(who);
+            let others = after.list_comparable(who, found.experiment(), finding);
+            let is_as_bad = others.iter().any(|one| Severity::of(one.finding()) >= Severity::of(finding));
+            if is_gone || is_as_bad && !finding.has_gap() || !decided.insert((who.clone(), kind)) {
+                continue;
+            }
+            if !is_in_doubt || !old.is_chance(found, new, who)? {
+                let level_after = find_level(after, who, found);
+                add(&mut self.better, Difference { who: who.clone(), after: level_after, ..Difference::of(found) });
+            }
+        }
+        Ok(())
+    }
+
+    /// The same harm under another name is no trade.
+    pub(crate) fn add_trade(&mut self, kind: Kind, before: &Recurring, after: &Recurring) {
+        if Severity::of(&before.worst) == Severity::of(&after.worst) {
+            return;
+        }
+        let who = &after.worst.who;
+        match self.traded.iter_mut().find(|one| one.who == *who && one.before.worst.name == before.worst.name) {
+            Some(known) => {
+                known.kinds.insert(kind);
+            }
+            None => self.traded.push(Trade {
+                who: who.clone(),
+                kinds: BTreeSet::from([kind]),
+                before: before.clone(),
+                after: after.clone(),
+            }),
+        }
     }
 
     /// Whether the verdict on making the change has a broken reference already.
@@ -236,103 +270,72 @@ impl Comparison {
     }
 }
 
-impl Side<'_> {
-    /// Whether this side has nothing as bad as a finding of the `other` side. `own` are its findings in that `kind`.
-    fn lacks(&self, who: &Subject, finding: &Finding, other: &Side<'_>, own: &[Found<'_>], kind: Kind) -> bool {
-        if !finding.has_gap() {
-            // The drains show whether a budget blocks them.
-            let is_repeated = kind == Kind::MassDrain && holds_up(finding);
-            return !is_repeated && exceeds(finding, &select_comparable(own, finding, kind));
-        }
-
-        // `minReadySeconds` prevents this in rollouts, and not in drains.
-        if kind == Kind::Rollout && finding.name == FindingName::ReadyBeforeBalancer {
-            return own.iter().all(|(_, one)| one.worst.name != finding.name);
-        }
-
-        let Some(known) = self.weak_ports.get(who) else { return true };
-        let weak = other.weak_ports[&finding.who].iter().filter(|(_, causes)| causes.contains(&finding.name));
-        let mut same = weak.filter_map(|(port, _)| known.get(port)).peekable();
-        match same.peek() {
-            Some(_) => same.any(|causes| !causes.contains(&finding.name)),
-            // The Service or its port was renamed, or has another load balancer.
-            None => known.values().all(|causes| !causes.contains(&finding.name)),
+impl Difference {
+    fn of(found: Found<'_>) -> Self {
+        let finding = found.finding();
+        let failure = &found.tried.failure;
+        Difference {
+            who: finding.who.clone(),
+            is_new: false,
+            kinds: vec![failure.kind],
+            crowded_kinds: Vec::from_iter(found.tried.is_crowded.then_some(failure.kind)),
+            before: Some(finding.level),
+            after: Some(finding.level),
+            cause: cause(finding, failure.kind),
+            question: failure.question.clone(),
+            finding: found.recurring.clone(),
         }
     }
 }
 
-/// Findings about pods are compared by their levels. Those of the other sorts are compared only within their cause.
-fn select_comparable<'a>(all: &[Found<'a>], finding: &Finding, kind: Kind) -> Vec<Found<'a>> {
-    let has_own_cause = |one: &Finding| one.has_gap() || kind > Kind::Rollout;
-    let is_comparable = |one: &Finding| one.name == finding.name || !has_own_cause(one) && !has_own_cause(finding);
-    all.iter().copied().filter(|(_, one)| is_comparable(&one.worst)).collect()
+/// A finding that only one side shows.
+struct Novel<'a> {
+    found: Found<'a>,
+    /// That of its workload on the other side.
+    other_name: &'a Subject,
+    /// Whether a race may have decided it, in every failure that shows it.
+    is_in_doubt: bool,
 }
 
-/// Those of each workload in each kind of failure, accepted or not, the most harmful first.
-fn serious_findings(survey: &Survey) -> BTreeMap<(&Subject, Kind), Vec<Found<'_>>> {
-    let mut all = BTreeMap::<_, Vec<Found<'_>>>::new();
-    for tried in survey.all() {
-        let is_chance = |one: &Finding| tried.failure.kind.is_failure() && is_failed_scheduled_run(one);
-        for one in tried.findings().filter(|one| one.worst.is_serious() && !is_chance(&one.worst)) {
-            all.entry((&one.worst.who, tried.failure.kind)).or_default().push((&tried.failure.question, one));
+/// The worst finding of each workload, cause and kind of failure that the `other` side does not show.
+fn list_novel<'a>(side: &Side<'a>, other: &Side<'_>, names: &Names<'a>) -> Vec<Novel<'a>> {
+    let omitted = &side.survey.plan.omitted_singles() | &other.survey.plan.omitted_singles();
+    let mut all = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut kinds = BTreeSet::new();
+    let mut certain = BTreeSet::new();
+    for found in side.list_serious() {
+        let finding = found.finding();
+        let kind = found.tried.failure.kind;
+        let other_name = names.get(&finding.who).copied().unwrap_or(&finding.who);
+        let is_omitted = matches!(kind, Kind::Node | Kind::Drain) && omitted.contains(&finding.who);
+        if is_omitted || other.cannot_compare(other_name, found) || other.shows(other_name, found, side) {
+            continue;
+        }
+        // The trials come first, and have named the missing protection.
+        let has_trial = |trial| kinds.contains(&(&finding.who, trial));
+        let is_evicted = matches!(kind, Kind::Drain | Kind::Upgrade);
+        if found.tried.is_crowded && (has_trial(Kind::Crowding) || is_evicted && has_trial(Kind::MassDrain)) {
+            continue;
+        }
+        kinds.insert((&finding.who, kind));
+        if !may_be_race(found, other) {
+            certain.insert((&finding.who, finding.name));
+        }
+        if seen.insert((&finding.who, finding.name, Severity::of(finding), kind)) {
+            all.push((found, other_name));
         }
     }
-    all.values_mut().for_each(|own| own.shared_sort_by(|a, b| a.1.worst.by_harm(&b.1.worst)));
-    all
+
+    let is_in_doubt = |finding: &Finding| !certain.contains(&(&finding.who, finding.name));
+    let to_novel =
+        |(found, other_name): (Found<'a>, _)| Novel { found, other_name, is_in_doubt: is_in_doubt(found.finding()) };
+    all.into_iter().map(to_novel).collect()
 }
 
-/// A failure hits whichever Job of a CronJob runs at that time, and the other side of a change has other Jobs.
-fn is_failed_scheduled_run(finding: &Finding) -> bool {
-    // The CronJob controller appends the scheduled time, in minutes since 1970.
-    let is_time = |(_, end): (&str, &str)| end.len() == 8 && end.bytes().all(|byte| byte.is_ascii_digit());
-    finding.name == FindingName::JobFails && finding.who.name.rsplit_once('-').is_some_and(is_time)
-}
-
-/// The added workloads that take the place of a deleted one, each with that one.
-fn renamed<'a>(before: &'a Side<'_>, after: &'a Side<'_>) -> BTreeMap<&'a Subject, &'a Subject> {
-    let mut deleted = BTreeMap::<_, BTreeMap<&str, &Subject>>::new();
-    for was in before.workloads.difference(&after.workloads) {
-        let Some(images) = before.placement.images(was) else { continue };
-        deleted.entry(images).or_default().insert(&was.name, was);
-    }
-    let longest = deleted.iter().map(|(images, all)| (*images, all.values().max_by_key(|was| was.name.len())));
-    let longest = BTreeMap::from_iter(longest);
-
-    let predecessor = |who: &'a Subject| {
-        let images = after.placement.images(who)?;
-        let alike = deleted.get(images)?;
-        let closest = parts(&who.name).find_map(|part| alike.get(part)).or(longest[images]);
-        Some((who, *closest?))
-    };
-    after.workloads.difference(&before.workloads).filter_map(predecessor).collect()
-}
-
-/// All that a name contains, the longest first.
-fn parts(name: &str) -> impl Iterator<Item = &str> {
-    let of_length = move |length| (0..=name.len() - length).filter_map(move |start| name.get(start..start + length));
-    (1..=name.len()).rev().flat_map(of_length)
-}
-
-fn worst_level(all: &[Found<'_>]) -> Option<Level> {
-    all.first().map(|(_, worst)| worst.worst.level)
-}
-
-/// Times are not compared, as they differ by chance. But an outage that does not end is worse than one that does.
-fn harm(finding: &Finding) -> (Level, bool) {
-    (finding.level, finding.level == Level::Outage && finding.until_end)
-}
-
-fn is_single(all: &[Found<'_>]) -> bool {
-    all.iter().any(|(_, one)| one.worst.name == FindingName::SingleReplica)
-}
-
-fn holds_up(finding: &Finding) -> bool {
-    matches!(finding.effect, Effect::NotEvicted { .. } | Effect::RolloutStuck { .. })
-}
-
-/// Whether a finding is worse than all `others`. A drain that hangs is no relief from a short outage.
-fn exceeds(finding: &Finding, others: &[Found<'_>]) -> bool {
-    others.iter().all(|(_, other)| harm(finding) > harm(&other.worst) || holds_up(finding) && !holds_up(&other.worst))
+/// How a workload fares on one side in the experiment that has a finding on the other side.
+fn find_level(side: &Side<'_>, who: &Subject, found: Found<'_>) -> Option<Level> {
+    side.list_comparable(who, found.experiment(), found.finding()).first().map(|one| one.finding().level)
 }
 
 /// Adds a difference to a list that is in the order of workloads, or only its kind to one that says the same.
@@ -341,7 +344,9 @@ fn add(all: &mut Vec<Difference>, one: Difference) {
     let is_alike = |it: &&mut Difference| it.before == one.before && it.after == one.after && it.cause == one.cause;
     let Some(known) = own.find(is_alike) else { return all.push(one) };
 
+    known.crowded_kinds.extend(one.crowded_kinds);
     known.kinds.extend(one.kinds);
+    known.kinds.sort_unstable();
     known.kinds.dedup();
     if one.finding.worst.by_harm(&known.finding.worst).is_lt() {
         known.question = one.question;

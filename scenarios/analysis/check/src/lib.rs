@@ -7,7 +7,8 @@
 //! * [`survey`] – asks them all, and ranks them by harm.
 //! * [`causes`] – groups the findings, and tries remedies.
 //! * [`both_sides`] – tries the failures before and after a change; `reach` – the failures that it can alter.
-//! * [`comparison`] – what it makes worse or better; `placement` – what is only chance.
+//! * `placements` – where the pods run in those failures; `side` – what they show before or after the change.
+//! * [`comparison`] – what it makes worse or better; `severity` – the order of harms; `races` – what timing decides.
 //! * [`entries`] – each finding once, for a reviewer; [`places`] – its file and line, and those of its remedy.
 //! * [`edits`] – the fields that a change edits; `blame` – which one has caused a finding; `changed_lines` – its line.
 //! * [`notes`] – the protections that a change weakens, and what is not simulated; [`assumed`] – all assumptions.
@@ -25,11 +26,15 @@ pub mod check;
 pub mod comparison;
 pub mod edits;
 pub mod entries;
+mod groups;
 pub mod notes;
-mod placement;
+mod placements;
 pub mod places;
 pub mod plan;
+mod races;
 mod reach;
 pub mod report;
 pub mod review;
+mod severity;
+mod side;
 pub mod survey;

@@ -95,7 +95,7 @@ pub struct Scope {
 }
 
 impl Scope {
-    fn has(&self, kind: Kind) -> bool {
+    pub(crate) fn has(&self, kind: Kind) -> bool {
         self.kinds.is_empty() || self.kinds.contains(&kind)
     }
 }

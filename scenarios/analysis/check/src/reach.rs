@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use simulation::session::Session;
 use verdict::{Finding, Reason, Subject};
 use wavetank_engine::objects::{Name, Uid};
-use what_if::cluster::Fork;
 
-use crate::placement::Placement;
+use crate::groups::list_groups;
 use crate::plan::Kind;
 use crate::survey::{Survey, Tried};
 
@@ -27,17 +27,15 @@ pub(crate) struct Reach {
     nodes: Option<BTreeSet<Name>>,
 }
 
-/// The cluster before or after the change.
-type Side<'a> = (&'a [Fork], &'a Placement);
-
 impl Reach {
-    pub fn of(changed: &BTreeSet<Subject>, (old, before): Side<'_>, (new, after): Side<'_>) -> Self {
-        let pods = Vec::from_iter(old.iter().zip(new).map(|(old, new)| (placed_pods(old), placed_pods(new))));
+    pub fn of(changed: &BTreeSet<Subject>, old: &Session, new: &Session) -> Self {
+        let was = list_placed_pods(old);
+        let is = list_placed_pods(new);
         // An autoscaler or an operator may have passed the change on, and it may have displaced or broken other pods.
-        let displaced = pods.iter().flat_map(|(was, is)| was.symmetric_difference(is)).map(|pod| &pod.who);
-        let altered = BTreeSet::from_iter(changed.iter().chain(after.differing_from(before)).chain(displaced).cloned());
+        let displaced = was.symmetric_difference(&is).map(|pod| &pod.who);
+        let altered = BTreeSet::from_iter(changed.iter().chain(displaced).cloned());
         let mut workloads = altered.clone();
-        for (object, members) in before.groups.iter().chain(&after.groups) {
+        for (object, members) in list_groups(old).iter().chain(&list_groups(new)) {
             if changed.contains(object) || members.iter().any(|who| altered.contains(who)) {
                 workloads.extend(members.iter().cloned());
             }
@@ -46,12 +44,12 @@ impl Reach {
         let others = Vec::from_iter(changed.iter().filter(|object| !OF_WORKLOADS.contains(&&*object.kind)));
         let is_confined = others.iter().all(|object| OF_NAMESPACES.contains(&&*object.kind));
         // That pods find room after the change shows the same of before only if it has freed none.
-        if !is_confined || !before.has_same_nodes(after) || before.is_fuller_than(after) {
+        if !is_confined || list_nodes(old) != list_nodes(new) || frees_room(old, new) {
             return Reach { workloads, nodes: None };
         }
 
         let namespaces = BTreeSet::from_iter(others.iter().map(|object| &object.namespace));
-        let all = pods.iter().flat_map(|(was, is)| was.union(is));
+        let all = was.union(&is);
         let concerned = all.filter(|pod| workloads.contains(&pod.who) || namespaces.contains(&pod.who.namespace));
         let nodes = concerned.map(|pod| pod.node.clone()).collect();
         Reach { workloads, nodes: Some(nodes) }
@@ -90,8 +88,21 @@ struct PlacedPod {
     who: Subject,
 }
 
-fn placed_pods(fork: &Fork) -> BTreeSet<PlacedPod> {
-    let session = fork.session();
+fn list_nodes(session: &Session) -> Vec<Uid> {
+    session.world().objects(objects::Kind::Node).iter().map(|node| node.meta().uid).collect()
+}
+
+/// Whether a pod has gone without a successor that requests the same on the same node.
+fn frees_room(old: &Session, new: &Session) -> bool {
+    let mut requests = BTreeMap::<_, Vec<_>>::new();
+    for (who, pod) in new.followed_pods().filter(|(_, pod)| pod.active()) {
+        requests.entry((who, &pod.node)).or_default().push(&pod.spec.terms.requests);
+    }
+    let mut old_pods = old.followed_pods().filter(|(who, pod)| who.kind != "Job" && pod.active());
+    old_pods.any(|(who, pod)| requests.get_mut(&(who, &pod.node)).and_then(Vec::pop) != Some(&pod.spec.terms.requests))
+}
+
+fn list_placed_pods(session: &Session) -> BTreeSet<PlacedPod> {
     let placed = session.followed_pods().filter(|(_, pod)| pod.active()).filter_map(|(who, pod)| {
         let node = pod.node.clone()?;
         Some(PlacedPod { uid: pod.meta.uid, node, is_ready: pod.ready(), who: who.clone() })

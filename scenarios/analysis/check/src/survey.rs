@@ -28,6 +28,9 @@ pub struct Survey {
     /// Making a change, which the comparison reports; and the trials.
     #[serde(serialize_with = "serialize_trials")]
     pub trials: Vec<Tried>,
+    /// With a change: the failures in the least favourable placement, for the workloads that fare differently there.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) crowded: Vec<Tried>,
     /// Failures whose runs gave no answer, each with the error.
     pub unanswered: Vec<Unanswered>,
     /// Number of failures that an interruption has left without an answer.
@@ -55,6 +58,9 @@ pub struct Tried {
     /// By seed: the available pods of the workloads of its worst findings.
     #[serde(skip)]
     pub(crate) timelines: BTreeMap<u64, Chart>,
+    /// Whether the pods were in the least favourable placement.
+    #[serde(skip)]
+    pub(crate) is_crowded: bool,
 }
 
 /// What a survey need not ask.
@@ -139,7 +145,7 @@ impl Survey {
         Ok(Survey { failures: ranked.into_iter().map(|(_, tried)| tried).collect(), plan, ..survey })
     }
 
-    fn ask(&mut self, questions: Vec<(Failure, Asked)>, forks: &[Fork], progress: &dyn Progress) {
+    pub(crate) fn ask(&mut self, questions: Vec<(Failure, Asked)>, forks: &[Fork], progress: &dyn Progress) {
         let tasks = Vec::from_iter(questions.iter().flat_map(|one| forks.iter().map(move |fork| (one, fork))));
         progress.begin("failures", tasks.len());
         // One at a time, because an upgrade takes as long as fifty drains.
@@ -200,8 +206,7 @@ impl Survey {
 
     /// Whether pods compete for room in any failure of a kind, so that each may alter the fate of any other.
     pub(crate) fn lacks_room(&self, kind: Kind) -> bool {
-        let mut reasons = self.findings(kind).flat_map(|finding| &finding.reasons);
-        reasons.any(|it| matches!(it, Reason::NoRoom { .. } | Reason::Preempted { .. } | Reason::Quota { .. }))
+        self.findings(kind).any(competes_for_room)
     }
 
     fn findings(&self, kind: Kind) -> impl Iterator<Item = &Finding> {
@@ -216,7 +221,7 @@ impl Survey {
 
     /// The failures, and then the trials.
     pub fn all(&self) -> impl Iterator<Item = &Tried> + Clone {
-        self.failures.iter().chain(&self.trials)
+        self.failures.iter().chain(&self.trials).chain(&self.crowded)
     }
 
     /// One of [`Survey::all`].
@@ -237,7 +242,9 @@ impl Survey {
 
     /// Frees the copies of the cluster, once nothing more is asked.
     pub(crate) fn release_forks(&mut self) {
-        self.failures.iter_mut().chain(&mut self.trials).for_each(|tried| tried.forks.clear());
+        for tried in self.failures.iter_mut().chain(&mut self.trials).chain(&mut self.crowded) {
+            tried.forks.clear();
+        }
     }
 }
 
@@ -255,7 +262,22 @@ impl Tried {
             assumptions,
             forks,
             timelines: BTreeMap::new(),
+            is_crowded: false,
         }
+    }
+
+    /// Keeps only what happens to the pods of some workloads.
+    pub(crate) fn keep_workloads(&mut self, is_kept: impl Fn(&Subject) -> bool) {
+        let is_wanted = |finding: &Finding| is_kept(&finding.who) && !finding.loses_requests();
+        for (_, verdict) in &mut self.by_seed {
+            let findings = std::mem::take(&mut verdict.findings);
+            verdict.add_findings(findings.into_iter().filter(is_wanted));
+            verdict.accepted.retain(is_wanted);
+            verdict.tested.retain(&is_kept);
+            verdict.warnings.clear();
+        }
+        self.verdict = Verdicts::of(&self.by_seed);
+        self.timelines.clear();
     }
 
     /// Its findings, and then the accepted ones.
@@ -292,6 +314,13 @@ impl Tried {
         let lasting = outages().filter(|it| it.until_end).count();
         (self.verdict.level, stops_all, importance, lasting, seconds, self.counts(), degraded)
     }
+}
+
+pub(crate) fn competes_for_room(finding: &Finding) -> bool {
+    finding
+        .reasons
+        .iter()
+        .any(|it| matches!(it, Reason::NoRoom { .. } | Reason::Preempted { .. } | Reason::Quota { .. }))
 }
 
 /// The failing requests and the available pods of the first few workloads that a failure has `hit`.

@@ -363,6 +363,21 @@ impl Cluster {
 
     /// Starts the cluster, for each of the seeds. `files` are those that questions will read.
     pub fn start(&self, seeds: &[u64], files: &[PathBuf]) -> Result<Vec<Fork>, AnswerError> {
+        self.start_with(seeds, files, |_| {})
+    }
+
+    /// The start with a placement that no seed decides: that of the saved cluster, or the widest that the rules allow.
+    #[doc(hidden)]
+    pub fn start_steered(&self) -> Result<Fork, AnswerError> {
+        Ok(self.start_with(&[1], &[], CommonStart::spread_pods)?.remove(0))
+    }
+
+    fn start_with(
+        &self,
+        seeds: &[u64],
+        files: &[PathBuf],
+        prepare: fn(&mut CommonStart),
+    ) -> Result<Vec<Fork>, AnswerError> {
         let (folder, mut spec, files) = self.located(files)?;
         // No answer reads the trace, which takes a tenth of the time.
         spec["trace"] = "fingerprint".into();
@@ -370,7 +385,9 @@ impl Cluster {
         let overrides = Overrides { scheduler, folder, saved_cluster, ..Overrides::default() };
         let Some(&first) = seeds.first() else { return Ok(Vec::new()) };
         let interrupt = self.progress.interrupt();
-        let common = self.starting(first, || CommonStart::new(&UserFiles::real(), &spec, &overrides, &interrupt))?;
+        let mut common =
+            self.starting(first, || CommonStart::new(&UserFiles::real(), &spec, &overrides, &interrupt))?;
+        prepare(&mut common);
 
         let started = |common: CommonStart, seed: u64| {
             let mut session = self.starting(seed, || common.finish(seed))?;

@@ -178,24 +178,32 @@ impl Fork {
         Fork { start: start(&self.start.spec, session), at_minimum: None, ..self.clone() }
     }
 
-    /// The same for all forks. Those that have one cluster in common go on doing so, which saves its memory.
-    pub fn all_after(forks: &[Fork], steps: &str) -> Result<(Vec<Ran>, Vec<Fork>), AnswerError> {
-        Fork::all_changed(forks, |fork| fork.after(steps))
+    /// The same cluster, whose runs have another seed.
+    #[doc(hidden)]
+    pub fn with_seed(&self, seed: u64) -> Fork {
+        Fork { seed, ..self.clone() }
     }
 
-    /// The same with a function that makes the change in one fork.
+    /// A copy of the cluster after `work`, which no verdict covers.
     #[doc(hidden)]
-    pub fn all_changed(
-        forks: &[Fork],
-        mut change: impl FnMut(&Fork) -> Result<(Ran, Fork), AnswerError>,
-    ) -> Result<(Vec<Ran>, Vec<Fork>), AnswerError> {
+    pub fn prepare(&self, work: impl FnOnce(&mut Session)) -> Result<Fork, AnswerError> {
+        contained(self.seed, || {
+            let mut session = self.session().clone();
+            work(&mut session);
+            check_interrupt(&*self.progress)?;
+            Ok(self.at(session))
+        })
+    }
+
+    /// The same for all forks. Those that have one cluster in common go on doing so, which saves its memory.
+    pub fn all_after(forks: &[Fork], steps: &str) -> Result<(Vec<Ran>, Vec<Fork>), AnswerError> {
         let mut runs = Vec::new();
         let mut changed = Vec::<Fork>::new();
         for (place, fork) in forks.iter().enumerate() {
             match changed.last().filter(|_| Arc::ptr_eq(&fork.start, &forks[place - 1].start)) {
                 Some(last) => changed.push(Fork { seed: fork.seed, ..last.clone() }),
                 None => {
-                    let (ran, after) = change(fork)?;
+                    let (ran, after) = fork.after(steps)?;
                     runs.push(ran);
                     changed.push(after);
                 }

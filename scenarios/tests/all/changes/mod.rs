@@ -3,6 +3,7 @@
 mod builds;
 mod links;
 mod one_verdict;
+mod placements;
 mod real_helm;
 mod requests;
 mod resolver;

@@ -41,9 +41,7 @@ fn check_row(place: usize, row: &Value, seed: usize) {
     let outcome = folder.run(&format!("{GATE} --seeds {seed}..{seed}"));
     let (report, text) = (outcome.json(), folder.read("out/check/check.txt"));
 
-    // A weaker protection may also show in a single failure, if the pods of this seed happen to be together.
-    let is_by_chance = |finding: &&Value| finding["name"].as_str().is_some_and(|it| it.starts_with("pods-"));
-    let open = Vec::from_iter(list_findings(&report, "open").filter(|it| expected.is_empty() || !is_by_chance(it)));
+    let open = Vec::from_iter(list_findings(&report, "open"));
     assert_eq!(Vec::from_iter(open.iter().map(|it| json!(describe(it)))), expected, "{name}: {text}");
     assert_eq!(outcome.code, Some((!expected.is_empty()).into()), "{name}: {text}");
     assert!(text.contains(row["says"].as_str().unwrap_or("")), "{name}: {text}");

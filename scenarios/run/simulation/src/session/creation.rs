@@ -93,6 +93,12 @@ impl CommonStart {
         Ok(CommonStart { session, manifests, is_derived, eviction_order, seed })
     }
 
+    /// From now on, the pods of each workload are spread as widely as their rules allow.
+    #[doc(hidden)]
+    pub fn spread_pods(&mut self) {
+        self.session.world.steer_schedulers(wavetank_engine::scheduler::Steering::default());
+    }
+
     /// The rest of the start, in which the seed decides where the pods of manifests are placed.
     pub fn finish(self, seed: u64) -> Result<Session, StartError> {
         let mut session = self.session;

@@ -145,20 +145,34 @@ impl Session {
     }
 
     /// Pods on different nodes, and on others for each seed. By itself the controller would keep the same pods in all
-    /// seeds, and a question about any other node would not touch the workload.
+    /// seeds, and a question about any other node would not touch the workload. With a steered scheduler, the seed must
+    /// not decide a placement, and the pods stay in as many zones as possible.
     fn kept_at_minimum(&self, one: &AboveMinimum) -> Vec<String> {
         let mut by_node = BTreeMap::<_, BTreeSet<String>>::new();
         for pod in self.pods_of_workload(&one.workload).filter(|pod| pod.ready()) {
             by_node.entry(&pod.node).or_default().insert(pod.meta.name.to_string());
         }
 
-        let mut nodes = Vec::from_iter(by_node.into_values());
-        let first = self.world.setup().seed.0.wrapping_sub(1) % nodes.len().max(1) as u64;
-        nodes.rotate_left(first as usize);
+        let mut nodes = Vec::from_iter(by_node);
+        if self.world.steering().is_some() {
+            let mut zones = Vec::new();
+            nodes.sort_by_cached_key(|(node, _)| {
+                zones.push(node.as_deref().and_then(|node| self.find_zone(node)));
+                zones.iter().filter(|zone| Some(*zone) == zones.last()).count()
+            });
+        } else {
+            let first = self.world.setup().seed.0.wrapping_sub(1) % nodes.len().max(1) as u64;
+            nodes.rotate_left(first as usize);
+        }
 
         let pods = one.minimum as usize;
-        let in_turn = (0..pods).flat_map(|round| nodes.iter().filter_map(move |names| names.iter().nth(round)));
+        let in_turn = (0..pods).flat_map(|round| nodes.iter().filter_map(move |(_, names)| names.iter().nth(round)));
         in_turn.take(pods).cloned().collect()
+    }
+
+    fn find_zone(&self, node: &str) -> Option<String> {
+        let object = self.world.object(Kind::Node, &Key::new("", node))?;
+        crate::clouds::zone(&object.meta().labels).map(|(_, zone)| zone.to_string())
     }
 
     /// Runs kubectl to its end; `None` if the run is interrupted.

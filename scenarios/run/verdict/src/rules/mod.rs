@@ -127,6 +127,7 @@ impl Verdict {
             unfavourable::keep_own_findings(inventory, trial, &mut findings);
             tested.retain(|who| !unfavourable::is_ignored(inventory, who, false));
         }
+        unfavourable::limit_levels_if_crowded(inventory, &mut findings);
         findings.extend(name_findings(inventory, [of_paths.findings, of_autoscalers].concat()));
         evidence::drop_findings_without_evidence(inventory, &mut findings);
         let of_needs = unmet::judge_needs(inventory, &findings);

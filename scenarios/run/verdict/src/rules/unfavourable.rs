@@ -28,6 +28,15 @@ pub(super) fn keep_own_findings(inventory: &Inventory, trial: Trial, findings: &
     });
 }
 
+/// The same limit holds for any failure after pods were crowded on purpose.
+pub(super) fn limit_levels_if_crowded(inventory: &Inventory, findings: &mut [Finding]) {
+    if inventory.session.world().steering().is_some_and(|steering| !steering.crowded.is_empty()) {
+        for finding in findings {
+            finding.level = finding.level.min(Level::Degraded);
+        }
+    }
+}
+
 /// Whether no budget and no rule for spreading could keep a pod of this workload running.
 pub(super) fn is_ignored(inventory: &Inventory, who: &Subject, has_peers: bool) -> bool {
     inventory.desired(who) < 2 && !has_peers || who.is_per_node() || who.kind == "Pod"

@@ -1,0 +1,89 @@
+# `before` edits the application for the base, and `after` edits it again. `options` go to `check`.
+application:
+  web: &web
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web}
+    spec:
+      replicas: 2
+      selector: &own {matchLabels: {app: web}}
+      template:
+        metadata: {labels: {app: web}}
+        spec:
+          containers:
+            - name: main
+              image: shop/web:1
+              ports: [{containerPort: 80}]
+              readinessProbe: {tcpSocket: {port: 80}, periodSeconds: 5}
+              lifecycle: {preStop: {sleep: {seconds: 10}}}
+  service: {apiVersion: v1, kind: Service, metadata: {name: web}, spec: {selector: {app: web}, ports: [{port: 80}]}}
+
+parts:
+  - &image {web/spec/template/spec/containers/0/image: "shop/web:2"}
+  - &over-zones
+    web/spec/template/spec/topologySpreadConstraints:
+      - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: *own}
+  - &over-nodes
+    web/spec/template/spec/topologySpreadConstraints:
+      - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule, labelSelector: *own}
+  - &apart
+    web/spec/template/spec/affinity:
+      podAntiAffinity: &term
+        requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: kubernetes.io/hostname, labelSelector: *own}]
+  - &budget
+    budget: {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, spec: {maxUnavailable: 1, selector: *own}}
+  - &disk
+    class:
+      {apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: disk}, provisioner: ebs.csi.aws.com, volumeBindingMode: WaitForFirstConsumer}
+    claim:
+      {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], storageClassName: disk, resources: {requests: {storage: 1Gi}}}}
+    web/spec/replicas: 1
+    web/spec/template/spec/volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
+    web/spec/template/spec/containers/0/volumeMounts: [{name: data, mountPath: /data}]
+  - &no-hook {web/spec/template/spec/containers/0/lifecycle: null}
+  - &recreate {web/spec/strategy: {type: Recreate}}
+
+harmful:
+  - name: the pods must stay on different nodes, but no longer in different zones
+    before: {<<: [*apart, *over-zones]}
+    after: {web/spec/template/spec/topologySpreadConstraints: null}
+    options: --only zone,node
+  - {name: no anti-affinity, before: *apart, after: {web/spec/template/spec/affinity: null}, options: '--only zone,node'}
+  - {name: no budget, before: {<<: [*budget, *no-hook]}, after: {budget: null}, options: --only drain}
+  - {name: no budget in an upgrade, before: {<<: [*budget, *no-hook]}, after: {budget: null}, options: --only upgrade}
+  - {name: one zone, after: {web/spec/template/spec/nodeSelector: {topology.kubernetes.io/zone: b}}, options: --only zone}
+  - {name: the pods attract each other, after: {web/spec/template/spec/affinity: {podAffinity: *term}}, options: --only node}
+  - {name: one replica, after: {web/spec/replicas: 1}, options: --only node}
+  - {name: a rolling update beside a disk, before: {<<: [*disk, *recreate]}, after: {web/spec/strategy: null}}
+  - {name: Recreate without a disk, after: *recreate}
+
+harmless:
+  - {name: a new image of pods that stay apart, before: {<<: [*apart, *over-zones]}, after: *image}
+  - {name: a new image of a single replica, before: {web/spec/replicas: 1}, after: *image}
+  - name: a selector that every node matches
+    before: *over-nodes
+    after: {web/spec/template/spec/nodeSelector: {kubernetes.io/os: linux}}
+    options: --only zone --nodes 6
+  - {name: a constraint that replaces the default spreading, after: *over-nodes, options: '--only zone,node --nodes 6'}
+  - name: no spreading over zones that have one node each
+    before: {<<: [*apart, *over-zones]}
+    after: {web/spec/template/spec/topologySpreadConstraints: null}
+    options: --only zone --nodes 3
+  - {name: a budget that a lost zone falls below, before: {web/spec/replicas: 4}, after: *budget, options: '--only zone,drain'}
+  - {name: two replicas instead of four, before: {web/spec/replicas: 4}, after: {web/spec/replicas: 2}, options: --only zone --nodes 6}
+  - {name: a second replica, before: {web/spec/replicas: 1}, after: {web/spec/replicas: 2}}
+  - name: a single replica that starts at last
+    before: {web/spec/replicas: 1, web/spec/template/spec/containers/0/envFrom: [{configMapRef: {name: absent}}]}
+    after: {web/spec/template/spec/containers/0/envFrom: null}
+
+traded:
+  - {name: Recreate for a rollout that hung on its disk, before: *disk, after: *recreate}
+  - {name: the same with a new image, before: *disk, after: {<<: [*recreate, *image]}, options: --only zone}
+  - name: a single replica loses the budget that blocked every drain
+    before: {<<: [*budget, *no-hook], budget/spec/maxUnavailable: 0, web/spec/replicas: 1}
+    after: {budget: null}
+    options: --only drain
+  - name: a strict constraint leaves a pod waiting while a zone is lost
+    before: {web/spec/replicas: 3}
+    after: {<<: *over-zones, web/spec/template/spec/topologySpreadConstraints/0/whenUnsatisfiable: DoNotSchedule}
+    options: --only zone
