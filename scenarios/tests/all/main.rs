@@ -33,6 +33,7 @@ mod figure_numbers;
 mod figure_objects;
 mod figure_rows;
 mod folder;
+mod gate_properties;
 mod generated_tests;
 mod help;
 mod identities;
@@ -71,6 +72,7 @@ mod real_programs;
 mod recorded_verdicts;
 #[cfg(unix)]
 mod rendering;
+mod repositories;
 mod saved_clusters;
 mod saved_sources;
 mod scales;
