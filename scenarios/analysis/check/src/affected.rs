@@ -83,7 +83,14 @@ fn list_changed(change: &Change, installed: &ByName<'_>) -> BTreeSet<Subject> {
     let differing = old.keys().chain(new.keys()).filter(|who| old.get(who) != new.get(who));
     let lacking = new.iter().filter(|(who, own)| !installed.contains_key(who) && !is_hook(own[0])).map(|(who, _)| who);
     let refused = change.objections.iter().map(|objection| &objection.who);
-    differing.chain(lacking).chain(refused).cloned().chain(change.deleted.iter().map(subject)).collect()
+    let reinstalled = change.reinstalled.iter().map(|one| &one.who);
+    differing
+        .chain(lacking)
+        .chain(refused)
+        .chain(reinstalled)
+        .cloned()
+        .chain(change.deleted.iter().map(subject))
+        .collect()
 }
 
 /// The hooks of the changed releases; and one old object of each, which shows that the release is upgraded.
@@ -139,6 +146,7 @@ fn select_change(whole: &Change, kept: &BTreeSet<Subject>) -> Change {
     part.manifests = select(&whole.manifests);
     part.provided = select(&whole.provided);
     part.deleted = whole.deleted.clone();
+    part.reinstalled = whole.reinstalled.clone();
     part.objections = whole.objections.clone();
     part.not_judged = whole.not_judged.clone();
     part.noted = whole.noted.clone();

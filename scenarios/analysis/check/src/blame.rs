@@ -3,8 +3,9 @@
 //! A broken link of the graph, or the field in an error of the API server, names that edit. Otherwise edits are undone
 //! until the finding disappears.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use change::Reinstalled;
 use change::manifest::split_field;
 use import::derive::UnmetNeed;
 use references::{Evidence, FieldPath, Manifest};
@@ -66,6 +67,7 @@ impl<'a> Blame<'a> {
                 edit => entry.edits.extend(edit?),
             }
         }
+        join_by_edit(entries);
         Ok(())
     }
 
@@ -73,6 +75,11 @@ impl<'a> Blame<'a> {
         let (finding, _) = entry.worst.as_ref().expect("the entry was judged");
         if let Effect::NotBuilt { .. } = finding.effect {
             return Ok(self.describe_unbuilt(entry));
+        }
+        if let Effect::DataDeleted { .. } = finding.effect
+            && let Some(reinstalled) = self.sides.change.reinstalled.iter().find(|one| one.includes(&entry.who))
+        {
+            return Ok(Some(self.describe_reinstalled(reinstalled)));
         }
         if let Some(need) = self.sides.change.links.unmet.iter().find(|need| explains(need, finding)) {
             return Ok(Some(self.describe_link(need)));
@@ -111,6 +118,18 @@ impl<'a> Blame<'a> {
         Some(Edit { object: entry.who.clone(), text, place: Some(Place::new(file, line)) })
     }
 
+    fn describe_reinstalled(&self, Reinstalled { who, releases, .. }: &Reinstalled) -> Edit {
+        let [old, new] = releases.each_ref().map(|release| {
+            let names = [&release.name, &release.name_in_helm].into_iter().chain(&release.published_chart);
+            BTreeSet::from_iter(names.flat_map(|name| name.split([' ', '/'])).map(str::to_owned))
+        });
+        let values = [&old - &new, &new - &old].map(Vec::from_iter);
+        let line = self.lines.find(&Clues { keys: vec!["name"], values, ..Clues::default() });
+        let text =
+            format!("replaces the release of {}; protect {who} from pruning in an earlier commit", releases[0].name);
+        Edit { object: who.clone(), text, place: line.map(|(file, line)| Place::new(file, line)) }
+    }
+
     /// Either the target has gone, or the user has got a new name.
     fn describe_link(&self, need: &UnmetNeed) -> Edit {
         let user = to_subject(&need.user);
@@ -119,7 +138,8 @@ impl<'a> Blame<'a> {
         let is_only_added = self.differences.iter().any(|one| one.who == target && one.adds_object())
             && self.differences.iter().all(|one| one.who != user);
         if need.evidence == Evidence::PartMissing && is_only_added {
-            let text = format!("adds {target} without {word}");
+            let noun = if target.kind == "Service" { "port" } else { "the key" };
+            let text = format!("adds {target} without {noun} {word}");
             return Edit::locate(&target, text, Clues::default(), self.places, &self.lines);
         }
         if need.evidence != Evidence::Removed {
@@ -257,6 +277,25 @@ impl<'a> Blame<'a> {
             }
         }
         Ok(false)
+    }
+}
+
+/// An edit that keeps a change from being deployed often shows in several findings, which a report lists as one. Each
+/// keeps its entry, because a team that accepts the first has not accepted the others.
+fn join_by_edit(entries: &mut [Entry]) {
+    let mut first = BTreeMap::<_, String>::new();
+    for entry in entries.iter_mut().filter(|entry| entry.status == Status::Open) {
+        let Some(edit) = entry.edits.first() else { continue };
+        // A failed build has no edited object, only a line.
+        let object = (entry.name != FindingName::BuildFails.as_str()).then(|| edit.object.clone());
+        let key = (edit.place.as_ref().map(Place::to_string), object);
+        // One line may have several edits. But nothing of an object takes effect if it is not deployed.
+        let keys = [(key.clone(), None), (key, Some(edit.text.clone()))];
+        entry.same_cause_as = keys.iter().find_map(|key| first.get(key)).cloned();
+        if entry.same_cause_as.is_none() && entry.kinds.contains(&Kind::Change) {
+            let [of_line, of_edit] = keys;
+            first.insert(if entry.run.is_none() { of_line } else { of_edit }, entry.id.clone());
+        }
     }
 }
 

@@ -156,8 +156,12 @@ fn list_hunks([old, new]: &[Vec<&str>; 2]) -> Vec<[Range<usize>; 2]> {
     let moved = old.iter().zip(new).filter(|(old, new)| old != new).count();
     let known = BTreeSet::from_iter(old);
     let added = Vec::from_iter((0..new.len()).filter(|index| !known.contains(&new[*index])));
-    if added.len().min(moved) > MAX_COMPARED {
-        return added.into_iter().map(|index| [0..0, index..index + 1]).collect();
+    let kept = BTreeSet::from_iter(new);
+    let removed = old.iter().filter(|line| !kept.contains(line)).count();
+    if (added.len() + removed).min(moved) > MAX_COMPARED {
+        let first = old.iter().zip(new).take_while(|(old, new)| old == new).count();
+        let added = added.into_iter().map(|index| [0..0, index..index + 1]);
+        return added.chain([[first..first + 1, first..first]]).collect();
     }
     let operations = capture_diff_slices(Algorithm::Patience, old, new).into_iter();
     operations.filter(|it| it.tag() != DiffTag::Equal).map(|it| [it.old_range(), it.new_range()]).collect()

@@ -44,6 +44,9 @@ pub struct Entry {
     pub audience: Audience,
     /// With a change, the edit that has caused it.
     pub edits: Vec<Edit>,
+    /// The `id` of an earlier finding that the same edit has caused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub same_cause_as: Option<String>,
     pub remedy: Vec<Fix>,
     /// What may help, and was not tried.
     pub advice: Vec<String>,

@@ -39,4 +39,4 @@ pub use self::plan::Plan;
 pub use self::proposal::Proposal;
 pub use self::requests::Driver;
 pub use self::side::{Side, describe_unrendered};
-pub use self::value::{Change, ReleaseObjects};
+pub use self::value::{Change, Reinstalled, ReleaseObjects};

@@ -8,6 +8,7 @@ use serde_json::Value;
 use simulation::session::Session;
 use wavetank_reports::account::Subject;
 
+use crate::claims::list_reinstalled_claims;
 use crate::differences::list_differences;
 use crate::manifest::{find_stored, subject};
 use crate::step::{Goal, Hook, Method, Step, Write};
@@ -21,6 +22,8 @@ pub struct Plan<'a> {
     /// The first has the objects that no release lists.
     pub(crate) releases: Vec<ReleasePlan<'a>>,
     pub(crate) deleted: Vec<&'a Value>,
+    /// The stored claims that are deleted and created again.
+    pub(crate) reinstalled: Vec<Value>,
     /// About the edits that their tool does not carry out, which a report must not call "tried".
     pub(crate) warnings: Vec<String>,
 }
@@ -40,7 +43,9 @@ pub(crate) struct ReleasePlan<'a> {
 impl<'a> Plan<'a> {
     pub fn of(change: &'a Change, session: &Session) -> Self {
         let deleted = change.deleted.iter().rev().filter(|it| find_stored(session, it).is_some()).collect();
-        let mut plan = Plan { change, first: Vec::new(), releases: Vec::new(), deleted, warnings: Vec::new() };
+        let reinstalled = list_reinstalled_claims(change, session);
+        let mut plan =
+            Plan { change, first: Vec::new(), releases: Vec::new(), deleted, reinstalled, warnings: Vec::new() };
 
         let differences = list_differences(change, session);
         let indices = BTreeMap::from_iter(differences.iter().map(|it| it.settings.name.as_str()).zip(0..));
@@ -49,6 +54,7 @@ impl<'a> Plan<'a> {
             plan.add_release(difference, dependencies.copied().collect());
         }
         plan.drop_last_waits();
+        plan.warn_of_replaced_releases();
 
         if differences.iter().any(|release| release.is_changed || !release.writes.is_empty()) {
             plan.add_provided(session);
@@ -102,6 +108,14 @@ impl<'a> Plan<'a> {
         }
     }
 
+    fn warn_of_replaced_releases(&mut self) {
+        for name in BTreeSet::from_iter(self.change.reinstalled.iter().map(|one| &one.releases[0].name)) {
+            self.warnings.push(format!(
+                "the objects of {name} are deleted with their release and created again; that downtime is not simulated"
+            ));
+        }
+    }
+
     /// A wait that holds nothing back is left to the verdict, which judges all rollouts.
     fn drop_last_waits(&mut self) {
         let busy = self.releases.iter().filter(|release| release.steps.iter().any(|it| it.find_target().is_some()));
@@ -146,7 +160,7 @@ impl<'a> Plan<'a> {
 
         let hooks = self.releases.iter().flat_map(|release| &release.changed_hooks);
         let secrets = self.change.objections.iter().map(|objection| &objection.who);
-        manifests.map(subject).chain(hooks.chain(secrets).cloned()).collect()
+        manifests.chain(&self.reinstalled).map(subject).chain(hooks.chain(secrets).cloned()).collect()
     }
 
     /// The written objects that the cluster does not have yet.

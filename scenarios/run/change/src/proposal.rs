@@ -8,7 +8,7 @@ use simulation::findings::coverage::Unjudged;
 
 use crate::custom::review_custom_resources;
 use crate::manifest::subject;
-use crate::releases::{group_by_release, list_orphaned_claims};
+use crate::releases::{group_by_release, list_reinstalled};
 use crate::secrets::review_secrets;
 use crate::side::Side;
 use crate::value::Change;
@@ -43,7 +43,8 @@ impl Proposal {
         let unrendered = self.manifests.unrendered.iter().chain(&self.deleted.unrendered).cloned();
         let mut change = Change {
             releases: group_by_release(&base, &self.manifests),
-            not_judged: inert.chain(unrendered).chain(list_orphaned_claims(&base, &self.manifests)).collect(),
+            not_judged: inert.chain(unrendered).collect(),
+            reinstalled: list_reinstalled(&base, &self.manifests),
             noted: prepared.noted.iter().chain(&removal.noted).map(Unjudged::from).collect(),
             base: prepared.base,
             manifests: prepared.change,
@@ -70,6 +71,7 @@ impl Proposal {
         let base = self.base.unwrap_or_default();
         Change {
             releases: group_by_release(&base, &self.manifests),
+            reinstalled: list_reinstalled(&base, &self.manifests),
             provided: missing.into_iter().map(to_namespace).collect(),
             base: base.objects,
             manifests: self.manifests.objects,

@@ -7,13 +7,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use inputs::render::{Deployer, Release};
 use references::Manifest;
 use serde_json::Value;
-use simulation::findings::coverage::Unjudged;
 use wavetank_reports::account::Subject;
 
 use crate::manifest::subject;
 use crate::side::Side;
 use crate::tools::{Difference, Removed, Tool, infer_deployer, needs_argo};
-use crate::value::ReleaseObjects;
+use crate::value::{Reinstalled, ReleaseObjects};
+
+/// The kinds that lose data or pods if they are deleted and created again.
+const WITH_STATE: [&str; 5] = ["PersistentVolumeClaim", "Namespace", "Deployment", "StatefulSet", "DaemonSet"];
 
 /// A release has the settings that it has after the change, also for the objects that only its base has.
 pub(crate) fn group_by_release(base: &Side, new: &Side) -> Vec<ReleaseObjects> {
@@ -49,30 +51,39 @@ pub(crate) fn group_by_release(base: &Side, new: &Side) -> Vec<ReleaseObjects> {
     releases
 }
 
-/// The claims whose release is removed, and which another release takes over. Whether the tool deletes such a claim
-/// depends on the order in which its controllers act.
-pub(crate) fn list_orphaned_claims(base: &Side, new: &Side) -> Vec<Unjudged> {
-    let remaining = BTreeSet::from_iter(new.releases.values().map(|release| (&release.name, &release.name_in_helm)));
+/// The objects that go with their release, although another release has them too. The tool may hand such an
+/// object over in time, but nothing makes it wait for that.
+pub(crate) fn list_reinstalled(base: &Side, new: &Side) -> Vec<Reinstalled> {
+    let known = BTreeSet::from_iter(base.releases.values().map(|release| &release.name));
+    let remaining = BTreeMap::from_iter(new.releases.values().map(|release| (&release.name, release)));
+
     let mut all = Vec::new();
-    for claim in base.objects.iter().filter(|it| Manifest(it).kind() == "PersistentVolumeClaim") {
-        let who = subject(claim);
-        let Some(old) = base.releases.get(&who).filter(|release| release.deployer != Deployer::Helm) else { continue };
-        let is_removed = !remaining.contains(&(&old.name, &old.name_in_helm));
-        if is_removed && new.releases.contains_key(&who) && is_deleted_with_release(claim, old) {
-            let why = format!("the release of {} is replaced, which may delete this claim with its data", old.name);
-            all.push(Unjudged::new(who, why, "protect the claim from pruning in an earlier commit"));
+    for manifest in base.objects.iter().filter(|it| WITH_STATE.contains(&Manifest(it).kind())) {
+        let who = subject(manifest);
+        let Some((old, successor)) = base.releases.get(&who).zip(new.releases.get(&who)) else { continue };
+        let is_uninstalled = match remaining.get(&old.name) {
+            Some(later) => old.is_uninstalled_for(later),
+            // Several releases may have brought the same Namespace along, and only one of them owns it.
+            None if who.kind == "Namespace" && known.contains(&successor.name) => false,
+            None => old.deployer != Deployer::Helm && !old.leaves_orphans && !old.is_deleted_by_hand,
+        };
+        if is_uninstalled && is_deleted_with_release(manifest, old) {
+            all.push(Reinstalled { who, releases: [old.clone(), successor.clone()] });
         }
     }
     all
 }
 
 fn is_deleted_with_release(manifest: &Value, release: &Release) -> bool {
+    let mut settings = release.clone();
+    settings.leaves_orphans = false;
+    let tool = Tool::of(release);
     let removal = Difference {
-        tool: Tool::of(release),
-        settings: release.clone(),
+        tool,
+        settings,
         is_removed: true,
         removed: vec![Removed { manifest, stored: Value::Null, is_hook_now: false }],
         ..Difference::default()
     };
-    removal.list_steps().iter().any(|step| step.find_target().is_some())
+    !tool.is_hook(manifest) && removal.list_steps().iter().any(|step| step.find_target().is_some())
 }

@@ -23,6 +23,8 @@ pub struct Change {
     pub provided: Vec<Value>,
     /// Further objects to delete.
     pub deleted: Vec<Value>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reinstalled: Vec<Reinstalled>,
     /// Strategic merge patches, as kustomize takes them. They are made last.
     pub patches: Vec<Value>,
     /// The objects that no release lists are deployed together, with the settings of the release without a name.
@@ -59,6 +61,21 @@ fn serialize_unjudged<S: Serializer>(all: &[Unjudged], serializer: S) -> Result<
     let to_map =
         |one: &Unjudged| json!({"who": one.who, "why": one.why, "add": one.add, "is_workload": one.is_workload});
     serializer.collect_seq(all.iter().map(to_map))
+}
+
+/// A claim, a Namespace or a workload that is deleted with its release, and that another release creates again.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reinstalled {
+    pub who: Subject,
+    /// The old release and the new one.
+    pub releases: [Release; 2],
+}
+
+impl Reinstalled {
+    pub fn includes(&self, claim: &Subject) -> bool {
+        self.who == *claim || self.who.kind == "Namespace" && self.who.name == claim.namespace
+    }
 }
 
 /// A release with the objects that it has before or after the change.

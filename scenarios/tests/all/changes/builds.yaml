@@ -169,6 +169,9 @@ with_helm:
 - name: a chart that asks the cluster
   base: [chart]
   edits: [[apps/templates/a.yaml, "", "{{ if not (.Capabilities.APIVersions.Has `a/v1`) }}{{ fail `no a` }}{{ end }}"]]
+- name: a missing value in such a chart
+  base: [chart]
+  edits: [[apps/templates/a.yaml, "", "# {{ .Capabilities.KubeVersion }} {{ .Values.a.b }}"]]
 - name: a missing file of values
   base: [chart, argo]
   edits: [[cluster/apps.yaml, "path: apps", "path: apps, helm: {valueFiles: [prod.yaml]}"]]

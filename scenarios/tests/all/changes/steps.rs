@@ -39,7 +39,8 @@ fn answer_group(group: &str) -> String {
         let report = outcome.json();
         writeln!(answers, "{}: exit code {}", text(&row["name"]), outcome.code.unwrap()).unwrap();
         for finding in report["findings"].as_array().unwrap().iter().filter(|it| it["status"] == "open") {
-            writeln!(answers, "  {}: {}", text(&finding["name"]), text(&finding["text"])).unwrap();
+            let also = if finding["same_cause_as"].is_string() { "  also " } else { "" };
+            writeln!(answers, "  {also}{}: {}", text(&finding["name"]), text(&finding["text"])).unwrap();
         }
         for warning in report["change"]["verdict"]["warnings"].as_array().unwrap() {
             writeln!(answers, "  warning: {}", text(warning)).unwrap();

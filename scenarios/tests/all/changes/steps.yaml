@@ -77,6 +77,18 @@ argo:
   - name: a hook before the wave of its claim
     before: {tool: *argo}
     after: {<<: *loader, claim/metadata/annotations: *late}
+  - name: an accepted hook does not hide the rest
+    before: {tool: *argo, claim: *claim}
+    after:
+      claim: null
+      job: *job
+      job/metadata/annotations: {argocd.argoproj.io/hook: PreSync}
+      job/spec/template/spec/containers/0/command: ["false"]
+    settings: |
+      [[accept]]
+      object = "job/migrate"
+      finding = "hook-fails"
+      reason = "it works in our cluster"
   - name: Helm's keep
     before: {tool: *argo, claim: *claim, claim/metadata/annotations: {helm.sh/resource-policy: keep}}
     after: {claim: null}
@@ -117,6 +129,9 @@ flux:
       object = "job/migrate"
       finding = "change-refused"
       reason = "we delete it by hand"
+  - name: the same when an annotation accepts it
+    before: {tool: *flux, claim: *claim, web/metadata/annotations: {wavetank.dev/accept: "change-refused: we delete it by hand"}}
+    after: {web/spec/selector/matchLabels/app: new, web/spec/template/metadata/labels/app: new, claim: null}
   - {name: no pruning, before: {tool: *flux, tool/spec/prune: false, claim: *claim}, after: {claim: null}}
   - name: Argo CD's Prune=false
     before: {tool: *flux, claim: *claim, claim/metadata/annotations: {argocd.argoproj.io/sync-options: Prune=false}}
@@ -145,6 +160,16 @@ data:
   - name: a deleted Namespace
     before: {shop: {apiVersion: v1, kind: Namespace, metadata: {name: shop}}, claim: *claim, claim/metadata/namespace: shop}
     after: {shop: null}
+  - {name: a renamed Kustomization, before: {<<: *mounted, tool: *flux}, after: &new-release {tool/metadata/name: shop}}
+  - {name: the same without pruning, before: {<<: *mounted, tool: *flux, tool/spec/prune: false}, after: *new-release}
+  - {name: the same with Retain, before: {<<: *mounted, tool: *flux, class/reclaimPolicy: Retain}, after: *new-release}
+  - name: the same with the Namespace of a StatefulSet
+    before: {<<: *set, tool: *flux, shop: {apiVersion: v1, kind: Namespace, metadata: {name: shop}}, web/metadata/namespace: shop}
+    after: *new-release
+  - {name: a renamed Application, before: {<<: *mounted, tool: *argo}, after: *new-release}
+  - name: the same with a finalizer
+    before: {<<: *mounted, tool: *argo, tool/metadata/finalizers: [resources-finalizer.argocd.argoproj.io]}
+    after: *new-release
   - {name: a deleted StatefulSet, before: {<<: *set, other: *web}, after: {web: null}}
   - name: the same with whenDeleted
     before: {<<: *set, other: *web, web/spec/persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}}

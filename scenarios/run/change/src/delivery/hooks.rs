@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use references::Manifest;
 use serde_json::Value;
-use simulation::findings::Effect;
 use simulation::findings::change::{AppliedChange, Objection};
 use simulation::findings::coverage::Unjudged;
+use simulation::findings::{Effect, FindingName};
 use wavetank_reports::account::Subject;
 
 use super::{Delivery, Run, State};
@@ -22,7 +22,7 @@ impl<D: Driver> Delivery<'_, D> {
     pub(super) fn start_hook<'a>(&mut self, run: &mut Run<'a>, hook: Hook<'a>) -> Result<(), D::Error> {
         let who = subject(hook.manifest);
         if self.is_refused_secret(&who) {
-            return self.stop(run);
+            return if self.is_accepted(&who, FindingName::ChangeRefused)? { Ok(()) } else { self.stop(run) };
         }
         if runs_pods(hook.manifest) {
             self.applied.hooks.insert(who.clone());
@@ -66,8 +66,11 @@ impl<D: Driver> Delivery<'_, D> {
             return Ok(());
         }
         if !self.fails_in_base(run, &failure.who) {
+            let is_refused = matches!(failure.effect, Effect::Refused { .. });
+            let name = if is_refused { FindingName::ChangeRefused } else { FindingName::HookFails };
+            let is_accepted = self.is_accepted(&failure.who, name)?;
             self.applied.objections.push(failure);
-            return self.stop(run);
+            return if is_accepted { Ok(()) } else { self.stop(run) };
         }
 
         let cause = match (&failure.effect, failure.reasons.first()) {

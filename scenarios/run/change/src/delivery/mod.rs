@@ -16,8 +16,9 @@ use import::derive::{Stage, stage};
 use simulation::findings::change::{AppliedChange, Objection};
 use simulation::findings::coverage::Unjudged;
 use simulation::findings::{Effect, FindingName};
-use simulation::policy::{Exception, pattern};
+use simulation::policy::{Annotated, Exception, pattern};
 use simulation::session::{Nanos, Session};
+use wavetank_engine::objects::Kind;
 use wavetank_reports::account::Subject;
 
 use crate::claims::list_held_data;
@@ -124,10 +125,14 @@ impl<D: Driver> Delivery<'_, D> {
             self.driver.wait(SECOND)?;
         }
 
+        self.reinstall_claims(&plan.reinstalled)?;
         self.run_releases(&mut runs)?;
-        for who in runs.iter().filter(|run| run.state == State::Queued).flat_map(Run::list_remaining) {
-            let why = "its release depends on another one that never gets ready";
-            self.leave_unjudged(Unjudged::new(who, why, "correct that release, or `dependsOn`"), true);
+        // A release that has stopped has a finding, which also explains why others have not begun.
+        if runs.iter().all(|run| run.state != State::Stopped) {
+            for who in runs.iter().filter(|run| run.state == State::Queued).flat_map(Run::list_remaining) {
+                let why = "its release depends on another one that never gets ready";
+                self.leave_unjudged(Unjudged::new(who, why, "correct that release, or `dependsOn`"), true);
+            }
         }
 
         for object in &plan.deleted {
@@ -232,7 +237,9 @@ impl<D: Driver> Delivery<'_, D> {
     fn is_accepted(&mut self, who: &Subject, name: FindingName) -> Result<bool, D::Error> {
         let object = pattern::name(who);
         let covers = |it: &Exception| it.finding == Some(name) && pattern::matches(&it.object, &object);
-        self.driver.with_session(|session| session.judging().policy.exceptions.iter().any(covers))
+        self.driver.with_session(|session| {
+            session.judging().policy.exceptions.iter().any(covers) || is_accepted_by_annotation(session, who, name)
+        })
     }
 
     fn stop(&mut self, run: &mut Run<'_>) -> Result<(), D::Error> {
@@ -251,6 +258,13 @@ impl<D: Driver> Delivery<'_, D> {
         unjudged.is_changed = is_changed;
         self.applied.unjudged.push(unjudged);
     }
+}
+
+fn is_accepted_by_annotation(session: &Session, who: &Subject, name: FindingName) -> bool {
+    let Some(object) = Kind::from_name(&who.kind).and_then(|kind| session.world().object(kind, &who.key())) else {
+        return false;
+    };
+    Annotated::read(&object.meta().annotations).exceptions.iter().any(|exception| exception.finding == Some(name))
 }
 
 /// Starts the releases whose dependencies are finished. Returns whether there are any.

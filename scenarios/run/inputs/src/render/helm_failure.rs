@@ -12,6 +12,8 @@ use super::tree::{Bundle, Tree, join};
 
 /// helm's words for errors that no further value can mend.
 const OF_FILES: [&str; 5] = ["parse error", "cannot load", "validation: chart", "no template \"", "dditional propert"];
+/// How helm begins to quote an expression that reads a value.
+const OF_VALUES: [&str; 2] = ["at <.Values.", "at <$.Values."];
 /// Templates get other answers to these from a real cluster.
 const ASKS_CLUSTER: [&str; 2] = ["lookup ", ".Capabilities."];
 
@@ -36,6 +38,10 @@ impl HelmFailure<'_> {
     pub fn depends_on_cluster(&self) -> bool {
         if self.message.contains("requires kubeVersion") {
             return true;
+        }
+        // A value that the chart lacks is missing in every cluster.
+        if self.message.contains("nil pointer") && OF_VALUES.iter().any(|words| self.message.contains(words)) {
+            return false;
         }
         let mut templates = TEMPLATE.captures_iter(self.message);
         self.depends_on_values() && templates.any(|found| self.may_ask_cluster(&found["name"], read_line(&found)))

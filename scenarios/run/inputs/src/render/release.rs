@@ -23,8 +23,10 @@ pub struct Release {
     /// `shop/web`, or `Application argocd/web`. Empty for manifests whose tool is not known.
     pub name: String,
     pub deployer: Deployer,
-    /// For a HelmRelease: what Helm calls the release. Flux uninstalls the release if that changes.
+    /// For a HelmRelease: the namespace and the name under which Helm stores the release.
     pub name_in_helm: String,
+    /// For a HelmRelease: the name of its chart in a HelmRepository.
+    pub published_chart: Option<String>,
     /// Whether an object that cannot be updated is deleted and created again.
     pub force: bool,
     /// Whether an object is replaced as a whole, instead of patched.
@@ -38,6 +40,8 @@ pub struct Release {
     pub prunes_last: bool,
     /// Whether the objects stay when the manifest of the release itself is removed.
     pub leaves_orphans: bool,
+    /// Whether only a person can delete the release together with its objects.
+    pub is_deleted_by_hand: bool,
     /// Whether Flux waits until the objects are healthy.
     pub waits: bool,
     /// The names of the releases that Flux deploys before this one.
@@ -60,28 +64,29 @@ impl Release {
         self.name.split_once(' ').is_some_and(|(own, _)| own == kind)
     }
 
+    /// Whether Flux uninstalls this HelmRelease to install its `later` version, instead of upgrading it.
+    ///
+    /// Models: fluxcd/helm-controller internal/action/verify.go (`ReleaseTargetChanged`).
+    pub fn is_uninstalled_for(&self, later: &Release) -> bool {
+        let charts = self.published_chart.as_ref().zip(later.published_chart.as_ref());
+        self.name_in_helm != later.name_in_helm || charts.is_some_and(|(old, new)| old != new)
+    }
+
     /// The release that an object of Flux or Argo CD deploys.
     pub(super) fn described_by(object: &Object) -> Release {
         let manifest = Manifest(&object.value);
         let parent = &object.origin.release;
         let mut release = match object.kind() {
             "Kustomization" => read_kustomization(manifest.get("spec")),
-            "HelmRelease" => read_helm_release(manifest.get("spec")),
+            "HelmRelease" => read_helm_release(manifest),
             "ApplicationSet" => read_application_set(manifest.get("spec.syncPolicy")),
             _ => read_application(manifest, parent),
         };
         release.name = object.title();
-        if object.kind() == "HelmRelease" {
-            let usual = format!("{}-{}", manifest.get("spec.targetNamespace").text(), manifest.name());
-            manifest
-                .get("spec.releaseName")
-                .text_or(usual.trim_start_matches('-'))
-                .clone_into(&mut release.name_in_helm);
-        }
         release.leaves_orphans |= parent.keeps(manifest);
 
         for dependency in manifest.get("spec.dependsOn").items() {
-            let namespace = dependency.get("namespace").text_or(manifest.get("metadata.namespace").text());
+            let namespace = dependency.get("namespace").text_or(manifest.namespace());
             release.depends_on.push(format!("{} {namespace}/{}", object.kind(), dependency.get("name").text()));
         }
         release
@@ -112,10 +117,17 @@ fn read_kustomization(spec: Field<'_>) -> Release {
     }
 }
 
-fn read_helm_release(spec: Field<'_>) -> Release {
+fn read_helm_release(manifest: Manifest<'_>) -> Release {
+    let spec = manifest.get("spec");
+    let usual_name = format!("{}-{}", spec.get("targetNamespace").text(), manifest.name());
+    let name = spec.get("releaseName").text_or(usual_name.trim_start_matches('-'));
+    let is_published = spec.get("chart.spec.sourceRef.kind").text() == "HelmRepository";
     let timeout = ["upgrade.timeout", "timeout"].iter().find_map(|field| duration::parse(spec.get(field).text()).ok());
     Release {
         deployer: Deployer::Flux,
+        name_in_helm: format!("{}/{name}", spec.get("storageNamespace").text_or(manifest.namespace())),
+        published_chart: is_published.then(|| spec.get("chart.spec.chart").text().to_owned()),
+        leaves_orphans: spec.get("suspend").is_true(),
         // Despite its name, Helm's `force` only replaces objects.
         replace: spec.get("upgrade.force").is_true(),
         skips_hooks: spec.get("upgrade.disableHooks").is_true(),
@@ -139,9 +151,9 @@ fn read_application(application: Manifest<'_>, parent: &Release) -> Release {
 
     // An ApplicationSet adds the finalizer, and so does `argocd app delete` for an Application that nothing deploys.
     let is_finalizer = |it: Field<'_>| it.text().starts_with("resources-finalizer.argocd.argoproj.io");
-    let cascades = application.get("metadata.finalizers").items().any(is_finalizer)
-        || parent.is_described_by("ApplicationSet")
-        || parent.name.is_empty();
+    let cascades =
+        application.get("metadata.finalizers").items().any(is_finalizer) || parent.is_described_by("ApplicationSet");
+    let is_deleted_by_hand = !cascades && parent.name.is_empty();
 
     Release {
         deployer: Deployer::ArgoCd,
@@ -149,7 +161,8 @@ fn read_application(application: Manifest<'_>, parent: &Release) -> Release {
         replace: has("Replace=true"),
         skips_pruning: has("Prune=false") || is_automated && !policy.get("automated.prune").is_true(),
         prunes_last: has("PruneLast=true"),
-        leaves_orphans: !cascades || has("Delete=false"),
+        leaves_orphans: !cascades && !is_deleted_by_hand || has("Delete=false"),
+        is_deleted_by_hand,
         ..Release::default()
     }
 }

@@ -136,11 +136,11 @@ impl Rendered {
     pub fn equals(&self, other: &Rendered) -> bool {
         let content = |side: &Rendered| {
             let lacking = side.unrendered.iter().chain(&side.unused).chain(&side.obstacles).map(|it| it.input);
-            // A claim may be deleted when it changes hands.
-            let claims =
-                side.objects.iter().filter(|it| it.kind() == "PersistentVolumeClaim" && it.origin.delivery.is_some());
-            let lacking =
-                lacking.chain(claims.map(|it| digest([&it.origin.release.name, &it.origin.release.name_in_helm])));
+            // An object may be deleted when it changes hands.
+            let matters = |it: &&Object| it.has_pods() || matches!(it.kind(), "PersistentVolumeClaim" | "Namespace");
+            let delivered = side.objects.iter().filter(|it| it.origin.delivery.is_some());
+            let owners = delivered.filter(matters).map(|it| &it.origin.release);
+            let lacking = lacking.chain(owners.map(|release| digest([&release.name, &release.name_in_helm])));
             let lacking = lacking.chain(side.instructions.iter().map(Instruction::summarize));
             (BTreeSet::from_iter(side.objects.iter().map(|it| it.value.to_string())), BTreeSet::from_iter(lacking))
         };
