@@ -49,7 +49,7 @@ pub fn summary(all: &Verdicts) -> String {
         (count > 0).then(|| format!("{count}{more} {noun}"))
     };
     let more: Vec<String> = Level::ALL.into_iter().rev().filter_map(more).collect();
-    if more.is_empty() { line + "." } else { format!("{line}. Also {}.", more.join(", ")) }
+    if more.is_empty() { line + "." } else { format!("{line}; also {}.", more.join(", ")) }
 }
 
 fn without_findings(all: &Verdicts) -> String {
@@ -64,21 +64,17 @@ fn without_findings(all: &Verdicts) -> String {
         return format!("Safe apart from {}.", counted(all.accepted.len(), "accepted finding"));
     }
 
-    let short = match all.short_before.len() {
-        0 => String::new(),
-        1 => " One workload lacked pods already.".to_owned(),
-        count => format!(" {count} workloads lacked pods already."),
+    let mut line = match names(&all.deleted).as_str() {
+        "" => "Safe: the change completes, and no workload lacks pods that it had".to_owned(),
+        deleted => format!("Safe: the change deletes {deleted}, and leaves no Service without its pods"),
     };
-    let short = match all.notes.len() {
-        0 => short,
-        1 => format!("{short} See the note for what this verdict does not cover."),
-        count => format!("{short} See the {count} notes for what this verdict does not cover."),
-    };
-    if !all.deleted.is_empty() {
-        let deleted = names(&all.deleted);
-        return format!("Safe: the change deletes {deleted}, and leaves no Service without its pods.{short}");
+    if !all.short_before.is_empty() {
+        line += &format!("; {} lacked pods already", counted(all.short_before.len(), "workload"));
     }
-    format!("Safe: the change completes, and no workload lacks pods that it had.{short}")
+    if !all.notes.is_empty() {
+        line += &format!("; see {} for what this verdict does not cover", counted(all.notes.len(), "note"));
+    }
+    line + "."
 }
 
 /// How often each verdict came: `outage in 7, degraded in 13`.

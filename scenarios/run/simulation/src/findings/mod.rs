@@ -310,7 +310,7 @@ impl Finding {
             // Too many pods went at once, however quickly they come back.
             _ if self.needed.is_some() && !self.until_end => reason.is_trigger(),
             // A slow start after the power is back is the least of the time.
-            Reason::NotReady { .. } => self.until_end || !was_lost,
+            Reason::NotReady { .. } | Reason::SlowStart => self.until_end || !was_lost,
             Reason::Volume { .. } => self.may_volume_decide(),
             _ => true,
         })
