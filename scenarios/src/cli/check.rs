@@ -212,6 +212,7 @@ impl CheckArgs {
             remedies,
             change,
             places,
+            notes_of_base: files.before.iter().flat_map(|base| base.notes.iter().cloned()).collect(),
         })
     }
 
@@ -301,7 +302,7 @@ fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> CommandResult {
         base: &args.base,
         deleted: &args.deletions().0,
         namespace: args.namespace.as_deref(),
-        commands: Commands { lines: &args.render, limit: Duration::from_nanos(args.render_timeout) },
+        commands: Commands { lines: &args.render, limit: Duration::from_nanos(args.render_timeout), log: write_stderr },
     })?;
     let mut out = match &args.out {
         Some(named) => named.clone(),

@@ -79,7 +79,7 @@ fn a_change_is_judged_by_what_it_makes_worse_also_by_deleting() {
     huge["containers"][0]["resources"] = json!({"requests": {"cpu": "64"}});
     folder.write("huge.json", &deployment("huge", 1, &huge).to_string());
     let stuck = folder.run("check shop.yaml -f huge.json --only zone --fail-on blocked").ends(1);
-    stuck.says("Worse: making the change goes wrong").says("no room (cpu)").says("the change deletes nothing");
+    stuck.says("Worse: when the change is made, ").says("no room (cpu)").says("the change deletes nothing");
     folder.run("check - -f -").ends(2).prints_error("standard input can be read only once");
     folder.run("check shop.yaml --delete pdb/none").ends(2).prints_error("has no pdb none");
 }
@@ -336,7 +336,7 @@ fn odd_changes_get_an_answer_or_a_clear_refusal() {
         .ends(0)
         .says("Degraded: ");
     folder.write("more.yaml", "# wavetank: add 1 like worker-1\n");
-    check("--patch more.yaml").ends(0).says("are not drained or upgraded: patched-1");
+    check("--patch more.yaml --details").ends(0).says("are not drained or upgraded: patched-1");
     folder.write("secret.yaml", "{apiVersion: v1, kind: Secret, metadata: {name: a}, stringData: {key: hidden-value}}");
     let refused = check("--patch secret.yaml").ends(2).prints_error("cannot be patched");
     assert!(!refused.stderr.contains("hidden-value"));

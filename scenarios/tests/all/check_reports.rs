@@ -78,14 +78,15 @@ fn a_harmless_change_gets_three_lines_and_a_harmful_one_its_cause_a_comparison_a
 
     let harmful =
         comment(&old.replace("replicas: 2", "replicas: 1").replace("web:1", "web:2").replace("first-", "other-"));
-    let (open, _) = harmful.split_once("<details>").unwrap();
     let cause = "new/web.yaml:6: the change sets `spec.replicas` of deployment/web from 2 to 1";
     for part in
-        ["Requests to shop.test fail for", cause, "| Before | 50 % fail", "| After | down", "  replicas: 2\n```"]
+        ["Worse: requests to shop.test fail for", cause, "| Before | 50 % fail", "| After | down", "  replicas: 2\n```"]
     {
-        assert!(open.contains(part), "{part}\n{open}");
+        assert!(harmful.contains(part), "{part}\n{harmful}");
     }
-    assert!(!open.contains("containers.env.value") && !harmful.contains("other-value") && !open.contains("web:2"));
+    assert!(
+        !harmful.contains("containers.env.value") && !harmful.contains("other-value") && !harmful.contains("web:2")
+    );
 }
 
 #[test]
@@ -96,9 +97,8 @@ fn several_environments_get_one_overview() {
         folder.write(&format!("{side}/test/web.yaml"), &app("web", replicas[1], ""));
     }
     let comment = folder.run("check new --base old --only drain --markdown").ends(0).stdout;
-    let (open, _) = comment.split_once("<details>").unwrap();
     assert!(
-        open.contains("prod | worse: outage | 1 of 1 | 1 |") && open.contains("test | same | 1 of 1 | 0 |"),
-        "{open}"
+        comment.contains("prod | worse: outage | 1 of 1 | 1 |") && comment.contains("test | same | 1 of 1 | 0 |"),
+        "{comment}"
     );
 }

@@ -54,7 +54,7 @@ fn harmless_commits_pass() {
     let single = with(&deployment("single", 1), "strategy: {type: Recreate}");
     let folder = repository("harmless", &[("web.yaml", &web), ("single.yaml", &single)]);
     folder.write("README.md", "Words.");
-    drains(&folder, "").ends(0).says("Same: the change alters nothing").says("Judged 2 of 2 workloads");
+    drains(&folder, "--details").ends(0).says("Same: the change alters nothing").says("Judged 2 of 2 workloads");
 
     folder.write("web.yaml", &web.replace("{labels: {", "{labels: {tier: front, "));
     folder.write("single.yaml", &single.replace(":1'", ":2'"));
@@ -70,7 +70,7 @@ fn harmless_commits_pass() {
 fn without_a_running_pod_only_a_change_of_no_manifest_passes() {
     let map = "{apiVersion: v1, kind: ConfigMap, metadata: {name: values}, data: {replicas: '3'}}";
     let folder = repository("no-pod", &[("values.yaml", map)]);
-    drains(&folder, "").ends(0).says("Judged 0 of 0 workloads");
+    drains(&folder, "--details").ends(0).says("Judged 0 of 0 workloads");
     folder.write("values.yaml", &map.replace('3', "0"));
     drains(&folder, "").ends(1).says("Not judged: no workload ran");
 }
@@ -80,7 +80,7 @@ fn a_commit_that_mends_a_refused_manifest_passes() {
     let web = deployment("web", 3);
     let folder = repository("mends", &[("web.yaml", &web.replacen("app: web", "app: other", 1))]);
     folder.write("web.yaml", &web);
-    drains(&folder, "").ends(0).says("Judged 1 of 1 workload.");
+    drains(&folder, "").ends(0).says("Judged 1 of 1 changed workload.");
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn a_workload_may_go_only_with_its_service() {
     let folder = repository("abandoned", &files);
     folder.write("web.yaml", &web.replace("name: web", "name: renamed"));
     // The old pods are pruned before the programs of the new ones listen.
-    drains(&folder, "").ends(1).says("Outage: service/web has no available pod for 5.4s");
+    drains(&folder, "").ends(1).says("service/web has no available pod for 5.4s");
 
     folder.write("web.yaml", "");
     folder.write("service.yaml", "");
@@ -109,7 +109,7 @@ fn a_workload_with_an_old_unknown_field_or_a_local_image_can_get_worse() {
     let web = with(&deployment("web", 3), "colour: red").replace("name: app,", "name: app, imagePullPolicy: Never,");
     let folder = repository("old-field", &[("web.yaml", &web)]);
     folder.write("web.yaml", &web.replace(":1'", ":2'"));
-    drains(&folder, "").ends(0).says("Judged 1 of 1 workload.").says("spec.colour");
+    drains(&folder, "--details").ends(0).says("Judged 1 of 1 workload.").says("spec.colour");
 
     folder.write("web.yaml", &web.replace("replicas: 3", "replicas: 1"));
     drains(&folder, "").ends(1).says("[single-replica]");
@@ -122,12 +122,12 @@ fn an_assumed_volume_is_a_disk_unless_the_base_shares_it() {
     let rolling = deployment("web", 1).replace("name: app,", mounts) + volumes;
     let folder = repository("shared", &[("web.yaml", &rolling)]);
     folder.write("web.yaml", &rolling.replace(":1'", ":2'"));
-    drains(&folder, "").ends(0).says("two pods can mount persistentvolumeclaim/data");
+    drains(&folder, "").ends(0).says("two pods at once on persistentvolumeclaim/data");
 
     let alone = with(&rolling, "strategy: {type: Recreate}");
     let folder = repository("disk", &[("web.yaml", &alone)]);
     folder.write("web.yaml", &alone.replace("replicas: 1", "replicas: 3"));
-    drains(&folder, "").ends(1).says("making the change goes wrong");
+    drains(&folder, "").ends(1).says("when the change is made");
 }
 
 #[test]
@@ -214,8 +214,7 @@ fn the_remedy_works_in_the_place_that_the_reports_name() {
     let place = json!({"artifactLocation": {"uri": "base/my%20web.yaml"}, "region": {"startLine": 5}});
     assert_eq!(sarif["runs"][0]["results"][0]["locations"][0]["physicalLocation"], place);
     let comment = folder.read("out/check/check.md");
-    let (open, folded) = comment.split_once("<details>").unwrap();
-    assert!(open.lines().count() < 35 && open.contains("```yaml") && folded.contains("Assumed"), "{comment}");
+    assert!(comment.lines().count() < 35 && comment.contains("```yaml") && !comment.contains("<details>"), "{comment}");
     let page = folder.read("out/check/check.html");
     assert!(page.contains("<span class=\"moment\">") && page.contains("The first finding over time"));
 
@@ -266,7 +265,9 @@ fn the_headline_about_making_a_change_quotes_no_later_failure() {
     let folder = repository("own-harm", &[("web.yaml", &web)]);
     folder.write("web.yaml", &web.replace("name: app,", "name: app, envFrom: [{configMapRef: {name: absent}}],"));
     let report = folder.run(&format!("{GATE} --only upgrade --no-remedies")).ends(1);
-    report.says("making the change goes wrong. Blocked: ").says("upgrade: statefulset/web has no available pod");
+    report
+        .says("Worse: when the change is made, statefulset/web has 2 of 3")
+        .says("upgrade: statefulset/web has no available pod");
 }
 
 #[test]
@@ -274,7 +275,7 @@ fn a_label_that_nodes_get_only_for_the_change_is_named() {
     let web = deployment("web", 3) + "      nodeSelector: {disk: ssd}\n";
     let folder = repository("new-label", &[("web.yaml", &web)]);
     folder.write("web.yaml", &web.replace(":1'", ":2'"));
-    assert!(!drains(&folder, "").ends(0).stdout.contains("adapted"));
+    assert!(!drains(&folder, "--details").ends(0).stdout.contains("adapted"));
     folder.write("web.yaml", &web.replace("ssd", "sdd"));
-    drains(&folder, "").says("adapted to the change (check that real nodes have disk=sdd)");
+    drains(&folder, "--details").says("adapted to the change (check that real nodes have disk=sdd)");
 }

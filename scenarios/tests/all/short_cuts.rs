@@ -114,7 +114,10 @@ fn the_project_file_ties_workloads_and_its_entries_for_the_others_are_not_called
 fn a_change_that_affects_no_workload_passes_and_an_old_hook_of_its_release_still_runs() {
     let add_settings = |all: &mut Repository| add(all, "v1", "ConfigMap", "unused", json!({}));
     let folder = set_up(|_| {}, add_settings);
-    folder.run("check new --base old --fail-on degraded").ends(0).says("the change cannot affect 10 other workloads");
+    folder
+        .run("check new --base old --fail-on degraded --details")
+        .ends(0)
+        .says("the change cannot affect 10 other workloads");
 
     let container = json!({"name": "migrate", "image": "migrate", "envFrom": [{"configMapRef": {"name": "unused"}}]});
     let hook = json!({"metadata": {"annotations": {"helm.sh/hook": "post-upgrade"}},

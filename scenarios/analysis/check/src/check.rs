@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use simulation::assumptions::Assumptions;
-use verdict::coverage::Coverage;
+use verdict::coverage::{Coverage, Unjudged};
 use verdict::seeds::Recurring;
 use verdict::{Level, Subject};
 use wavetank_reports::series::Chart;
@@ -23,6 +23,7 @@ use crate::notes::{self, NoteEntry};
 use crate::places::Places;
 use crate::plan::{Kind, Scope};
 use crate::survey::{self, CheckError, Survey, Tried};
+use crate::touched::{Touched, collect_warnings};
 
 /// What to check.
 #[derive(Clone, Debug, Default)]
@@ -35,6 +36,8 @@ pub struct Options {
     pub remedies: bool,
     pub change: Option<BothSides>,
     pub places: Places,
+    /// What was assumed to render the base of the change.
+    pub notes_of_base: BTreeSet<String>,
 }
 
 #[derive(Clone, Serialize)]
@@ -60,6 +63,8 @@ pub struct Check {
     pub survey: Survey,
     pub causes: Vec<Cause>,
     pub change: Option<Comparison>,
+    #[serde(skip)]
+    pub(crate) touched: Touched,
     /// Settings and objects that have no effect.
     pub warnings: BTreeSet<String>,
     /// Whether the cluster was derived from manifests, so that the names of its nodes mean nothing.
@@ -105,7 +110,9 @@ impl Check {
 
         let mut findings = entries::of(&survey, change.as_ref(), &coverage, &options.places);
         let unavoidable = findings.extract_if(.., |entry| entry.is_unavoidable()).collect();
+        let mut touched = Touched::default();
         if let Some(change) = options.change.as_ref().zip(change.as_ref()) {
+            touched = Touched::of(change, &survey, &coverage, &options.notes_of_base);
             Blame::add_edits(&mut findings, cluster, change, &survey, &options.places)?;
         }
         let timeline = timeline(&survey, &findings)?;
@@ -139,7 +146,8 @@ impl Check {
             coverage,
             findings,
             notes: change.iter().flat_map(|change| notes::list(change, &options.places)).collect(),
-            warnings: survey.all().flat_map(|tried| tried.verdict.warnings.clone()).collect(),
+            warnings: collect_warnings(&survey),
+            touched,
             survey,
             causes,
             change,
@@ -161,6 +169,13 @@ impl Check {
     /// Whether a changed object was not judged, and the team has not accepted that.
     pub(crate) fn misses_change(&self) -> bool {
         self.coverage.not_judged.iter().any(|one| one.is_changed && one.accepted.is_none())
+    }
+
+    /// Those objects, without the ones that have a finding: of an object that is refused, nothing is left to judge.
+    pub(crate) fn list_missed(&self) -> Vec<&Unjudged> {
+        let refused = BTreeSet::from_iter(self.judged(Status::Open).filter(|it| it.run.is_none()).map(|it| &it.who));
+        let changed = self.coverage.not_judged.iter().filter(|one| one.is_changed && one.accepted.is_none());
+        changed.filter(|one| !refused.contains(&one.who)).collect()
     }
 
     /// Whether the change touches no manifest, as one of a README. That needs no running pod as its evidence.

@@ -13,7 +13,7 @@
 //! * [`edits`] – the fields that a change edits; `blame` – which one has caused a finding; `changed_lines` – its line.
 //! * [`notes`] – the protections that a change weakens, and what is not simulated; [`assumed`] – all assumptions.
 //! * [`check`] – all of this in turn; [`review`] – the checks of all environments, the gate and the exceptions.
-//! * [`report`] – the result as text, Markdown, SARIF and a page.
+//! * [`report`] – the result as text, Markdown, SARIF and a page; `touched` – the part that is about the change.
 
 mod affected;
 mod alike;
@@ -38,3 +38,4 @@ pub mod review;
 mod severity;
 mod side;
 pub mod survey;
+mod touched;

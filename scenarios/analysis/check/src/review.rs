@@ -52,7 +52,7 @@ impl Review {
         let sides = checks.iter().flat_map(|it| it.change.iter().map(|change| &change.before).chain([&it.survey]));
         let mut unused_exceptions = seeds::unused(sides.flat_map(Survey::all).map(|tried| &tried.verdict));
         unused_exceptions.retain(|_| checks[0].interrupted.is_none());
-        keep_common_warnings(&mut checks, &unused_exceptions);
+        keep_common_warnings(&mut checks, &policy.exceptions);
 
         let worst = checks.remove(0);
         Review {
@@ -120,9 +120,10 @@ fn added_annotations(check: &Check) -> Vec<String> {
     added.map(Exception::to_string).collect()
 }
 
-/// A line of the project's file is wrong only if it fits no environment, and is reported once.
-fn keep_common_warnings(checks: &mut [Check], unused: &[Exception]) {
-    let reported = Vec::from_iter(unused.iter().filter_map(|one| Some(format!("{OF_PROJECT}{}:", one.line?))));
+/// A line of the project's file is wrong only if it fits no environment, and is reported once. An exception needs
+/// no warning: either some run has used it, or it is listed as unused.
+fn keep_common_warnings(checks: &mut [Check], exceptions: &[Exception]) {
+    let reported = Vec::from_iter(exceptions.iter().filter_map(|one| Some(format!("{OF_PROJECT}{}:", one.line?))));
     let mut common = checks[0].warnings.clone();
     common.retain(|line| checks.iter().all(|check| check.warnings.contains(line)));
     common.retain(|line| !reported.iter().any(|start| line.starts_with(start)));

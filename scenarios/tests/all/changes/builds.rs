@@ -40,7 +40,8 @@ impl Table {
         let command = row.run.as_deref().unwrap_or(GATE);
         let outcome = folder.run(&format!("{command} --no-remedies --fail-on blocked {flags}"));
 
-        let lines = outcome.stdout.lines().take_while(|line| !line.starts_with("Assumed"));
+        let lines =
+            outcome.stdout.lines().take_while(|line| !line.starts_with("Assumed") && !line.starts_with("written to "));
         let lines = Vec::from_iter(lines.filter(|line| !line.is_empty() && !line.starts_with("  Tried:")));
         format!("## {}: exit code {}\n{}\n\n", row.name, outcome.code.unwrap(), lines.join("\n"))
     }

@@ -18,7 +18,7 @@ fn check_group(group: &str) {
     insta::assert_snapshot!(group, answers.join("\n"));
 }
 
-fn edit_files(folder: &Folder, files: &mut BTreeMap<String, String>, edits: &Value) {
+pub(super) fn edit_files(folder: &Folder, files: &mut BTreeMap<String, String>, edits: &Value) {
     for (file, edit) in edits.as_object().into_iter().flatten() {
         let text = files.entry(file.clone()).or_default();
         match edit {
@@ -38,7 +38,7 @@ fn edit_files(folder: &Folder, files: &mut BTreeMap<String, String>, edits: &Val
     }
 }
 
-/// The report up to the assumptions that every check has.
+/// The report up to the list of its files.
 fn ask(name: &str, table: &Value, row: &Value) -> String {
     let folder = Folder::new(name);
     let mut files = BTreeMap::new();
@@ -57,7 +57,7 @@ fn ask(name: &str, table: &Value, row: &Value) -> String {
     for edit in report["findings"].as_array().unwrap().iter().flat_map(|it| it["edits"].as_array().unwrap()) {
         assert_touched(&folder, edit["file"].as_str().unwrap(), edit["line"].as_u64().unwrap());
     }
-    let (answer, _) = outcome.stdout.split_once("\nAssumed:").unwrap();
+    let (answer, _) = outcome.stdout.split_once("\nwritten to ").unwrap();
     // That line has the hash of the commit, which differs from run to run.
     let answer = String::from_iter(answer.split_inclusive('\n').filter(|line| !line.starts_with("  Tried: ")));
     format!("=== {}: exit code {}\n{answer}", row["name"].as_str().unwrap(), outcome.code.unwrap())

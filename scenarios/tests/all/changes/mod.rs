@@ -1,5 +1,6 @@
 //! A change is applied in one way, and that is the way of the team's tool.
 
+mod answers;
 mod builds;
 mod links;
 mod one_verdict;

@@ -159,7 +159,7 @@ fn filters_of_git_are_applied_to_the_base() {
 
     folder.write("cart.yaml", &deployment("cart", "1"));
     folder.write("web.yaml", &deployment("web", "1"));
-    gate(&folder, "--base main").ends(1).says("the change harms 1 workload").says("Judged 2 of 2");
+    gate(&folder, "--base main").ends(1).says("the change harms 1 workload").says("Judged 1 of 1 changed");
 }
 
 #[test]

@@ -12,7 +12,11 @@ fn a_plugin_that_decrypts_and_an_encrypted_file_are_left_out() {
         ("k/locked.yaml", "\0GITCRYPT\0abc"),
     ]);
     folder.write("k/db.enc.yaml", "sops: 2");
-    gate(&folder, "--base main").ends(0).says("Judged 1 of 1").says("the plugin ksops is not run").says("is encrypted");
+    gate(&folder, "--base main --details")
+        .ends(0)
+        .says("Judged 1 of 1")
+        .says("the plugin ksops is not run")
+        .says("is encrypted");
 }
 
 #[test]
@@ -27,7 +31,7 @@ fn a_missing_resource_spoils_only_its_own_layer() {
         ("all/db/cart.yaml", &deployment("cart", "3")),
     ]);
     folder.write("all/web.yaml", &deployment("web", "4"));
-    gate(&folder, "--base main").ends(0).says("Judged 2 of 3");
+    gate(&folder, "--base main").ends(0).says("Judged 1 of 1 changed");
     folder.write("all/db/kustomization.yaml", &layer.replace("NAME", "db").replace('5', "1"));
     gate(&folder, "--base main").ends(1).says("Not judged: the change of");
 }

@@ -47,7 +47,7 @@ fn remote_bases_are_fetched_once_for_both_revisions() {
     fetch(&folder, &format!("--base main {ALLOWED}")).ends(0).says("3 downloads: 3 fetched");
     let requests = server.requests();
     fetch(&folder, &format!("--base main {ALLOWED}")).ends(0).says("is on disk");
-    gate(&folder, "--base main").ends(1).says("deployment/web, worse in").says("Judged 2 of 2");
+    gate(&folder, "--base main --details").ends(1).says("deployment/web, worse in").says("Judged 2 of 2");
     assert_eq!(server.requests(), requests);
 
     let file = list_downloads(&folder).into_iter().find(|name| name.ends_with("cart.yaml")).unwrap();

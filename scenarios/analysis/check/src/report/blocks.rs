@@ -92,8 +92,8 @@ pub(super) enum Shade {
 
 /// What a writer gets.
 pub(super) enum Block {
-    /// The verdict, and what else the first line says.
-    Headline(String, String),
+    /// The verdict in one sentence.
+    Headline(String),
     Heading(String),
     Text(String),
     Content(Content),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use simulation::number::counted;
+use verdict::Subject;
 use verdict::coverage::Unjudged;
 use verdict::text::names;
 use wavetank_engine::kernel::sort::SharedSort;
@@ -12,22 +13,38 @@ use super::words;
 use crate::check::Check;
 use crate::entries::Entry;
 
-/// Either the parts of a change, which the report shows early, or the rest.
-pub(super) fn group_unjudged(check: &Check, is_changed: bool) -> Vec<Group> {
-    let all = check.coverage.not_judged.iter().filter(|one| one.is_changed == is_changed && one.accepted.is_none());
-    let all = Vec::from_iter(all);
-    let entries = check.findings.iter().filter(|entry| entry.level.is_none());
-    let entries = BTreeMap::from_iter(entries.map(|entry| (&entry.who, entry)));
+/// A line for each changed object that was not judged. With more than `maximum` of them, one for each reason.
+pub(super) fn list_missed(check: &Check, maximum: usize) -> Vec<String> {
+    let missed = check.list_missed();
+    if missed.len() > maximum {
+        return group_unjudged(check, missed).into_iter().map(|group| group.title).collect();
+    }
+    let entries = index_unjudged(check);
+    missed.iter().map(|one| format!("{}{one}", words::locate(entries[&one.who].place.as_ref()))).collect()
+}
+
+/// What was not judged, and is no part of a change.
+pub(super) fn group_unchanged(check: &Check) -> Vec<Group> {
+    let all = check.coverage.not_judged.iter().filter(|one| !one.is_changed && one.accepted.is_none());
+    group_unjudged(check, all.collect())
+}
+
+fn index_unjudged(check: &Check) -> BTreeMap<&Subject, &Entry> {
+    check.findings.iter().filter(|entry| entry.level.is_none()).map(|entry| (&entry.who, entry)).collect()
+}
+
+fn group_unjudged(check: &Check, all: Vec<&Unjudged>) -> Vec<Group> {
+    let entries = index_unjudged(check);
 
     // Missing charts share a command but differ in the reason. Unknown kinds share a reason but differ in the setting.
     let mut sharing = BTreeMap::<&str, usize>::new();
-    all.iter().for_each(|one| *sharing.entry(&one.why).or_default() += 1);
+    for text in all.iter().flat_map(|one| [&one.why, &one.add]) {
+        *sharing.entry(text).or_default() += 1;
+    }
     let mut groups = BTreeMap::<&str, Vec<&Unjudged>>::new();
     for one in all {
-        groups
-            .entry(if sharing[&*one.why] > 1 || one.add.is_empty() { &one.why } else { &one.add })
-            .or_default()
-            .push(one);
+        let goes_by_reason = one.add.is_empty() || sharing[&*one.why] > sharing[&*one.add];
+        groups.entry(if goes_by_reason { &one.why } else { &one.add }).or_default().push(one);
     }
     // What is left has nothing in common but the kind of its object.
     let (alone, shared): (Vec<_>, Vec<_>) =

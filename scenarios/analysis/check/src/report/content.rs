@@ -2,23 +2,20 @@
 
 use std::collections::BTreeSet;
 
-use verdict::NoteKind;
-use verdict::text::{names, what};
+use verdict::Level;
+use verdict::text::names;
 
 use super::blocks::{Block, Content, Medium, Section, Urgency};
-use super::{caveats, items, tables, words};
+use super::{caveats, gaps, headline, items, overview, tables, words};
 use crate::check::Check;
 use crate::entries::{Entry, Status};
-use crate::notes::NoteEntry;
 use crate::review::Review;
 
 /// Number of rows of a table, and of lines of a list, that a reader gets at first.
 const ROWS: usize = 6;
 /// The same for findings and causes, which take many lines each.
 const ITEMS: usize = 4;
-/// No part of a change that is not judged may be left to "and 3 more", unless there are very many.
-const GAPS: usize = 30;
-const UNJUDGED: &str = "Not judged in this change";
+const WEAK_POINTS: &str = "Weak points of added workloads, which do not fail this check";
 
 /// The SVGs of one check. They are empty unless the medium is a page.
 #[derive(Default)]
@@ -29,8 +26,8 @@ pub(super) struct Charts {
 
 /// `charts` has those of the first checks.
 pub(super) fn compose(review: &Review, medium: Medium, charts: Vec<Charts>) -> Vec<Block> {
-    if medium == Medium::Comment && is_harmless(review) {
-        return vec![words::headline(review, &review.worst), Block::Content(Content::Lines(words::sum_up(review)))];
+    if matches!(medium, Medium::Screen | Medium::Comment) && review.checks().all(|check| check.change.is_some()) {
+        return compose_brief(review, medium);
     }
 
     let mut charts = charts.into_iter();
@@ -40,14 +37,11 @@ pub(super) fn compose(review: &Review, medium: Medium, charts: Vec<Charts>) -> V
         if place == 0 {
             let overview = Content::Table(tables::tabulate_environments(review));
             sections.insert(0, Section::new("Environments", Urgency::Answer, usize::MAX, overview));
-        } else if medium == Medium::Screen && check.change.is_none() {
-            continue;
         } else if medium == Medium::Screen {
-            sections.retain(|section| section.urgency == Urgency::Answer);
+            continue;
         }
 
-        let mut own =
-            vec![words::headline(review, check), Block::Content(Content::Lines(words::overview(review, check)))];
+        let mut own = begin_report(check, list_first_lines(review, check, false));
         own.extend(sections.into_iter().flat_map(|section| section.lay_out(medium)));
         match place {
             0 => blocks = own,
@@ -57,53 +51,121 @@ pub(super) fn compose(review: &Review, medium: Medium, charts: Vec<Charts>) -> V
     blocks
 }
 
-/// Whether there is a change, and a reviewer needs to know nothing about it but that it does no harm.
-fn is_harmless(review: &Review) -> bool {
-    let is_harmless = |check: &Check| {
-        check.change.as_ref().is_some_and(|change| change.accepted.is_empty() && change.verdict.accepted.is_empty())
-            && check.findings.iter().all(|entry| entry.status > Status::Added)
-            && check.coverage.not_judged.iter().all(|one| !one.is_changed)
-            && check.notes.is_empty()
-            && check.new_labels.is_empty()
-            && check.survey.unanswered.is_empty()
-            && check.interrupted.is_none()
+/// Only what is about the change, for a reviewer. The other media have the rest of the cluster too.
+fn compose_brief(review: &Review, medium: Medium) -> Vec<Block> {
+    let check = &review.worst;
+    let mut lines = list_first_lines(review, check, true);
+    if medium == Medium::Comment {
+        let rest = "check.html has the assumptions, and all that is not about this change.";
+        match &mut lines[..] {
+            [_, .., last] => *last = format!("{last} {rest}"),
+            _ => lines.push(rest.to_owned()),
+        }
+    }
+
+    let mut sections = Vec::new();
+    if check.level > Level::Safe {
+        let overview = Content::Table(tables::tabulate_environments(review));
+        sections.push(Section::new("Environments", Urgency::Answer, usize::MAX, overview));
+    } else if !review.other_environments.is_empty() {
+        let describe = |other| format!("{} ({})", words::name_environment(other), headline::name_verdict(other));
+        lines.push(format!("Other environments: {}.", names(review.other_environments.iter().map(describe))));
+    }
+    sections.extend(list_differences(check, true));
+    sections.extend(gaps::list_sections(review, &Vec::from_iter(review.checks()), true));
+    if headline::lacks_evidence(check) && !check.misses_change() {
+        let reasons = caveats::group_unchanged(check).into_iter().map(|group| group.title);
+        sections.push(Section::new("Not judged", Urgency::Answer, ITEMS, Content::Lines(reasons.collect())));
+    }
+    if medium == Medium::Screen {
+        let assumed = Content::Lines(check.touched.assumed.clone());
+        sections.push(Section::new("Assumed about its files", Urgency::Caveat, ITEMS, assumed));
+    }
+
+    let mut blocks = begin_report(check, lines);
+    blocks.extend(sections.into_iter().flat_map(|section| section.lay_out(medium)));
+    let shown = list_blamed_lines(check);
+    for other in review.other_environments.iter().filter(|other| other.level > Level::Safe) {
+        // The table of environments is enough for what the same lines do elsewhere.
+        if list_blamed_lines(other).iter().all(|cause| cause.1.is_some() && shown.contains(cause)) {
+            continue;
+        }
+        let mut own = begin_report(other, list_first_lines(review, other, true));
+        own.extend(list_differences(other, true).into_iter().flat_map(|section| section.lay_out(medium)));
+        blocks.push(Block::Fold(words::environment(other), own));
+    }
+    blocks
+}
+
+/// The name of each finding that counts, with the line that has caused it.
+fn list_blamed_lines(check: &Check) -> BTreeSet<(&'static str, Option<String>)> {
+    let find_line = |entry: &Entry| Some(entry.edits.first()?.place.as_ref()?.to_string());
+    check.judged(Status::Open).map(|entry| (entry.name, find_line(entry))).collect()
+}
+
+fn begin_report(check: &Check, mut lines: Vec<String>) -> Vec<Block> {
+    let mut first = headline::state_verdict(check);
+    if let Some(interrupted) = &check.interrupted {
+        lines.insert(0, first);
+        first = interrupted.clone();
+    }
+    vec![Block::Headline(first), Block::Content(Content::Lines(lines))]
+}
+
+fn list_first_lines(review: &Review, check: &Check, is_brief: bool) -> Vec<String> {
+    let (sentences, has_tried) = match &check.change {
+        Some(change) => (
+            overview::describe_change(check, change),
+            check.coverage.judged > 0 && (!is_brief || overview::has_tried_change(check, change)),
+        ),
+        None => (overview::describe_failures(check), check.coverage.total() > 0),
     };
-    review.added_exceptions.is_empty() && review.checks().all(is_harmless)
+    let first = format!("{} {}", overview::describe_coverage(review, check, is_brief), sentences.join(" "));
+    let mut lines = vec![first.trim().to_owned()];
+    lines.retain(|line| !line.is_empty());
+    lines.extend(has_tried.then(|| overview::describe_tried(review, check)));
+    lines
+}
+
+/// What a change makes worse, adds and improves.
+fn list_differences(check: &Check, is_brief: bool) -> Vec<Section> {
+    let Some(change) = &check.change else { return Vec::new() };
+    let mut sections = Vec::new();
+    let mut add = |title: &str, urgency, first, content| sections.push(Section::new(title, urgency, first, content));
+
+    let worse = items::list_findings(check, Status::Open, if is_brief { ITEMS } else { usize::MAX });
+    // Each of a few findings has a table of its own.
+    if worse.len() > ITEMS {
+        add("What users would notice", Urgency::Answer, ROWS, Content::Table(tables::tabulate_harm(check)));
+    }
+    add("Worse", Urgency::Answer, ITEMS, Content::Items(worse));
+    if is_brief {
+        add(WEAK_POINTS, Urgency::Answer, ITEMS, Content::Lines(items::list_weak_points(check)));
+    } else {
+        add(WEAK_POINTS, Urgency::Caveat, ITEMS, Content::Items(items::list_findings(check, Status::Added, 0)));
+    }
+    let urgency = if is_brief { Urgency::Answer } else { Urgency::Caveat };
+    add("Better", urgency, ITEMS, Content::Items(change.better.iter().map(items::improvement).collect()));
+    sections
 }
 
 fn list_sections(review: &Review, check: &Check, medium: Medium, charts: Charts) -> Vec<Section> {
     use Content::{Chart, Groups, Items, Lines, Table};
     use Urgency::{Answer, Caveat, Detail};
 
-    let mut sections = Vec::new();
-    let mut add = |title: &str, urgency, first, content| sections.push(Section::new(title, urgency, first, content));
-
-    let noticed = check.list_noticed();
-    let harm = Table(tables::tabulate_harm(check));
-    if let Some(change) = &check.change {
-        // Each of a few findings has a table of its own.
-        if noticed.len() > ITEMS {
-            add("What users would notice", Answer, ROWS, harm);
-        }
-        add("Worse", Answer, ITEMS, Items(items::list_findings(check, Status::Open)));
-        let added = Items(items::list_findings(check, Status::Added));
-        add("Weak points of added workloads, which do not fail this check", Caveat, ITEMS / 2, added);
-        add("Better", Caveat, ITEMS, Items(change.better.iter().map(items::improvement).collect()));
-    } else {
-        add("What users would notice", Answer, ROWS, harm);
+    let mut sections = list_differences(check, false);
+    if check.change.is_none() {
+        sections.push(Section::new("What users would notice", Answer, ROWS, Table(tables::tabulate_harm(check))));
         let examples = match medium {
             Medium::Screen | Medium::Comment => 1,
             Medium::Page => 3,
             Medium::WholeText => usize::MAX,
         };
-        add("Causes and remedies", Answer, ROWS, Items(items::list_causes(check, examples)));
+        sections.push(Section::new("Causes and remedies", Answer, ROWS, Items(items::list_causes(check, examples))));
     }
+    sections.extend(gaps::list_sections(review, &[check], false));
 
-    for (title, lines) in list_gaps(review, check) {
-        // A dozen charts that are not on disk need one command, and must not fill the screen.
-        let is_long = title == UNJUDGED && lines.len() > ITEMS;
-        add(title, Answer, GAPS, if is_long { Groups(caveats::group_unjudged(check, true)) } else { Lines(lines) });
-    }
+    let mut add = |title: &str, urgency, first, content| sections.push(Section::new(title, urgency, first, content));
     add("The first finding over time", Detail, 1, Chart(charts.timeline));
     // In a saved cluster, the names of zones and nodes are those that the reader knows.
     let of_failures = if check.is_derived || check.change.is_some() { Detail } else { Caveat };
@@ -115,14 +177,14 @@ fn list_sections(review: &Review, check: &Check, medium: Medium, charts: Charts)
     );
     add("The worst failures as a chart", Detail, 1, Chart(charts.ranking));
     add("Each workload in each kind of failure", Detail, ROWS, Table(tables::tabulate_workloads(check)));
-    add("Not due to this change", Detail, ITEMS, Items(items::list_findings(check, Status::Existing)));
+    add("Not due to this change", Detail, ITEMS, Items(items::list_findings(check, Status::Existing, 0)));
     add("Accepted", Detail, ROWS, Lines(list_accepted(check)));
 
     let unused = review.unused_exceptions.iter().filter(|_| is_first(review, check)).map(ToString::to_string);
     add("Exceptions that match nothing in these failures", Caveat, ROWS, Lines(unused.collect()));
-    let warnings = describe_short_of_pods(check).into_iter().chain(check.warnings.iter().cloned());
+    let warnings = describe_short_of_pods(check).into_iter().chain(&check.warnings - &check.touched.warnings);
     add("Warnings", Caveat, ROWS, Lines(warnings.collect()));
-    add("Not judged", Caveat, ROWS, Groups(caveats::group_unjudged(check, false)));
+    add("Not judged", Caveat, ROWS, Groups(caveats::group_unchanged(check)));
     add("Assumed", Caveat, ROWS, Groups(caveats::group_assumptions(check)));
     sections
 }
@@ -130,33 +192,6 @@ fn list_sections(review: &Review, check: &Check, medium: Medium, charts: Charts)
 /// What is about all environments is shown with the first.
 fn is_first(review: &Review, check: &Check) -> bool {
     std::ptr::eq(check, &review.worst)
-}
-
-/// What a reviewer must see even if the gate passes.
-fn list_gaps(review: &Review, check: &Check) -> [(&'static str, Vec<String>); 8] {
-    let unanswered = check.survey.unanswered.iter().map(|one| format!("{}: {}", one.question, one.error));
-    let changed = check.coverage.not_judged.iter().filter(|one| one.is_changed && one.accepted.is_none());
-    let changed = BTreeSet::from_iter(changed.map(|one| &one.who));
-    let unjudged = check.findings.iter().filter(|entry| entry.level.is_none() && changed.contains(&entry.who));
-    let unjudged =
-        unjudged.map(|entry| [vec![caveats::describe_placed(entry)], entry.advice.clone()].concat().join("; "));
-    let excused = check.change.iter().flat_map(|change| &change.accepted).map(|one| {
-        let reason = one.finding.worst.accepted.as_deref().expect("it was accepted for a reason");
-        format!("{}: {}: {reason}", one.question, what(&one.finding))
-    });
-    let notes = |kind| check.notes.iter().filter(|it| it.note.kind == kind).map(NoteEntry::describe).collect();
-    let added = review.added_exceptions.iter().filter(|_| is_first(review, check));
-
-    [
-        ("Without an answer", unanswered.collect()),
-        (UNJUDGED, unjudged.collect()),
-        ("Protections that this change removes or weakens", notes(NoteKind::Protection)),
-        ("Assumed about this change", notes(NoteKind::Assumed)),
-        ("Not simulated", notes(NoteKind::NotSimulated)),
-        ("Labels that real nodes must have for this change", check.new_labels.clone()),
-        ("Exceptions that this change adds", added.cloned().collect()),
-        ("Harm of this change that is accepted", excused.collect()),
-    ]
 }
 
 fn describe_short_of_pods(check: &Check) -> Option<String> {

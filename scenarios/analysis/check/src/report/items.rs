@@ -13,26 +13,41 @@ use crate::causes::Cause;
 use crate::check::Check;
 use crate::comparison::Difference;
 use crate::entries::{Entry, Status};
+use crate::plan::Kind;
 
 /// Each finding with this status: what breaks, the lines that have caused it, how it was before, and its remedy.
-pub(super) fn list_findings(check: &Check, status: Status) -> Vec<Item> {
+/// Up to `maximum` further findings of the same edit are listed with it.
+pub(super) fn list_findings(check: &Check, status: Status, maximum: usize) -> Vec<Item> {
     let Some(change) = &check.change else { return Vec::new() };
     let worst = [&change.before, &check.survey].map(Worst::of);
     let differences = change.added.iter().rev().chain(change.worse.iter().rev());
     let differences = BTreeMap::from_iter(differences.map(|one| ((&one.who, one.finding.worst.name.as_str()), one)));
 
+    let mut by_cause = BTreeMap::<&str, Vec<&Entry>>::new();
+    for entry in check.judged(status) {
+        if let Some(first) = &entry.same_cause_as {
+            by_cause.entry(first).or_default().push(entry);
+        }
+    }
+
     let describe = |entry: &Entry| {
         let difference = differences.get(&(&entry.who, entry.name));
 
         let mut lines = Vec::from_iter(describe_lost_requests(entry));
-        lines.push(match entry.run {
-            Some((rank, _)) => format!("{}: {}", check.survey.at(rank).failure.question, entry.text),
-            None => entry.text.clone(),
-        });
+        lines.push(describe_with_question(check, entry));
         lines.push(format!("{}{} [{}]", words::locate(entry.place.as_ref()), entry.meaning, entry.name));
         let edits = entry.edits.iter();
         lines.extend(edits.map(|edit| format!("{}the change {}", words::locate(edit.place.as_ref()), edit.text)));
         lines.extend(entry.advice.iter().map(|advice| format!("advice, not tried: {advice}")));
+
+        let others = by_cause.get(entry.id.as_str()).map_or(&[][..], Vec::as_slice);
+        for other in others.iter().take(maximum) {
+            lines.push(format!("also: {} [{}]", describe_with_question(check, other), other.name));
+        }
+        if others.len() > maximum {
+            lines.push(format!("and {} of this edit", counted(others.len() - maximum, "more finding")));
+        }
+        let level = others.iter().map(|other| other.level).fold(entry.level, Option::max);
 
         let kinds = words::nouns(&entry.kinds);
         let title = match difference {
@@ -41,9 +56,29 @@ pub(super) fn list_findings(check: &Check, status: Status) -> Vec<Item> {
             Some(_) => format!("{}, worse in: {kinds}", entry.who),
         };
         let table = difference.and_then(|one| tables::compare_sides(entry, &worst, one.is_new));
-        Item { level: entry.word(), title, lines, table, fixes: entry.remedy.clone() }
+        Item { level: level_name(level), title, lines, table, fixes: entry.remedy.clone() }
     };
-    check.judged(status).map(describe).collect()
+    check.judged(status).filter(|entry| entry.same_cause_as.is_none()).map(describe).collect()
+}
+
+fn describe_with_question(check: &Check, entry: &Entry) -> String {
+    match entry.run.map(|(rank, _)| &check.survey.at(rank).failure) {
+        Some(failure) if failure.kind != Kind::Change => format!("{}: {}", failure.question, entry.text),
+        _ => entry.text.clone(),
+    }
+}
+
+/// A line for each added workload with weak points.
+pub(super) fn list_weak_points(check: &Check) -> Vec<String> {
+    let mut by_workload = BTreeMap::<_, Vec<&Entry>>::new();
+    for entry in check.judged(Status::Added) {
+        by_workload.entry(&entry.who).or_default().push(entry);
+    }
+    let describe = |own: Vec<&Entry>| {
+        let points = Vec::from_iter(own.iter().map(|entry| format!("{} [{}]", entry.meaning, entry.name)));
+        format!("{}{}: {}", words::locate(own[0].place.as_ref()), own[0].who, points.join("; "))
+    };
+    by_workload.into_values().map(describe).collect()
 }
 
 pub(super) fn improvement(one: &Difference) -> Item {

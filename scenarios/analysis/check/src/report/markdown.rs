@@ -45,7 +45,7 @@ fn append(out: &mut String, blocks: &[Block]) -> bool {
 /// A block without the content of a fold.
 fn write_parts(block: &Block) -> Vec<String> {
     let text = match block {
-        Block::Headline(verdict, rest) => format!("**{}** {}\n", inert(verdict), inert(rest)),
+        Block::Headline(verdict) => format!("**{}**\n", inert(verdict)),
         Block::Heading(text) => format!("\n#### {}\n", inert(text)),
         Block::Text(text) => format!("\n{}\n", inert(text)),
         Block::Content(Content::Lines(lines)) => write_list(lines),

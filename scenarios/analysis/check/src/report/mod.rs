@@ -1,14 +1,18 @@
 //! The result of a check for people and for code scanners.
 //!
-//! `content` puts one report together from `words`, `harm`, `items`, `tables` and `caveats`. `blocks` is its model, and
-//! says how much of it each medium shows. `terminal`, `markdown` and `page` write that, and `picture` its main table.
+//! `content` puts one report together from `headline`, `overview`, `items`, `tables`, `gaps` and `caveats`, which share
+//! `words` and `harm`. `blocks` is its model, and says how much of it each medium shows. `terminal`, `markdown` and
+//! `page` write that, and `picture` its main table.
 
 mod blocks;
 mod caveats;
 mod content;
+mod gaps;
 mod harm;
+mod headline;
 mod items;
 mod markdown;
+mod overview;
 mod page;
 mod picture;
 mod sarif;

@@ -27,9 +27,7 @@ pub(super) fn write_page(blocks: &[Block]) -> String {
 
 fn write_block(block: &Block) -> String {
     match block {
-        Block::Headline(verdict, rest) => {
-            format!("<h1>{}</h1>\n<p class=\"aside\">{}</p>\n", mark_code(verdict), mark_code(rest))
-        }
+        Block::Headline(verdict) => format!("<h1>{}</h1>\n", mark_code(verdict)),
         Block::Heading(text) => format!("<h2>{}</h2>\n", escaped(text)),
         Block::Text(text) => format!("<p>{}</p>\n", mark_code(text)),
         Block::Content(Content::Lines(lines)) => write_list(lines),

@@ -27,7 +27,7 @@ pub fn sarif(review: &Review, otherwise: &Place) -> String {
     let mut results = Vec::new();
     for check in review.checks() {
         let least = if check.change.is_some() { Status::Added } else { Status::Existing };
-        for entry in check.findings.iter().filter(|entry| entry.status <= least) {
+        for entry in check.findings.iter().filter(|entry| entry.status <= least && entry.same_cause_as.is_none()) {
             rules.entry(entry.name).or_insert_with(|| rule(entry));
             results.push(result(review, check, entry, otherwise));
         }

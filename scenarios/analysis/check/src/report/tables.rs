@@ -8,7 +8,7 @@ use wavetank_reports::Align;
 
 use super::blocks::{Cell, Shade, Table};
 use super::harm::{Worst, describe_harm, name_address, name_callers};
-use super::words;
+use super::{headline, overview, words};
 use crate::check::Check;
 use crate::entries::{Entry, Status};
 use crate::plan::Kind;
@@ -81,11 +81,15 @@ pub(super) fn compare_sides(entry: &Entry, worst: &[Worst<'_>; 2], is_new: bool)
 
 pub(super) fn tabulate_environments(review: &Review) -> Table {
     let to_row = |check: &Check| {
-        let counting = Vec::from_iter(check.judged(Status::Open));
+        let counting = Vec::from_iter(check.judged(Status::Open).filter(|entry| entry.same_cause_as.is_none()));
         let worst = counting.first().map_or_else(|| "–".to_owned(), |entry| describe_harm(entry, &check.survey));
-        let judged = format!("{} of {}", check.coverage.judged, check.coverage.total());
+        let (judged, total) = match check.change {
+            Some(_) => overview::count_changed(check),
+            None => (check.coverage.judged, check.coverage.total()),
+        };
+        let judged = if total == 0 { "–".to_owned() } else { format!("{judged} of {total}") };
         let texts =
-            [words::name_environment(check), words::name_verdict(check), judged, counting.len().to_string(), worst];
+            [words::name_environment(check), headline::name_verdict(check), judged, counting.len().to_string(), worst];
         texts.map(Cell::from).into()
     };
     let others = review.checks().filter(|_| !review.other_environments.is_empty());

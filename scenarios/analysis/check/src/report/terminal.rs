@@ -8,7 +8,7 @@ const INDENT: usize = 10;
 
 pub(super) fn write_blocks(blocks: &[Block]) -> String {
     let write = |block: &Block| match block {
-        Block::Headline(verdict, rest) => format!("{}\n", line(&format!("{verdict} {rest}"))),
+        Block::Headline(verdict) => format!("{}\n", line(verdict)),
         Block::Heading(text) => format!("\n{}:\n", line(text)),
         Block::Text(text) => format!("{}\n", line(text)),
         Block::Content(Content::Lines(lines)) => indent(lines, 2),

@@ -22,25 +22,40 @@ use crate::files::UserFiles;
 
 /// The file that the objects are said to be in.
 const OUTPUT: &str = "--render";
+/// A log of CI masks the secrets of its job, and a comment does not.
+const HIDDEN_ERROR: &str = "the command of --render fails; its error may quote a secret, so only standard error has it";
 
 /// Lines for the shell, from the command line. Each is a unit, and so may be an environment.
 pub struct Commands<'a> {
     pub lines: &'a [String],
     /// For each run of one of them.
     pub limit: Duration,
+    /// Gets the errors of a command that a report leaves out.
+    pub log: fn(&str),
+}
+
+/// The files that the commands run in, which decide what a failure means.
+#[derive(Clone, Copy)]
+enum Revision<'a> {
+    /// The change may add the command's files, or mend them.
+    Base,
+    /// With the lines that have printed objects for the base, if there is one.
+    Current(&'a [String]),
 }
 
 /// The units of one side, and the files that the commands have read, if that is known.
 struct Printed {
     units: Vec<Unit>,
     usage: Option<Usage>,
+    /// The lines that have printed objects.
+    working: Vec<String>,
 }
 
 impl Commands<'_> {
     /// The environments that the commands print in the working directory; at least one.
     pub fn render(&self, files: &UserFiles, options: &Options) -> Result<Vec<(String, Rendered)>, RenderError> {
         let mut tree = Tree::named(files, &[".".into()]);
-        Ok(environments::all(self.run(&Workspace::create()?, &mut tree, options, false)?.units))
+        Ok(environments::all(self.run(&Workspace::create()?, &mut tree, options, Revision::Current(&[]))?.units))
     }
 
     /// The environments that a change touches; at least one.
@@ -56,14 +71,15 @@ impl Commands<'_> {
         old.show_like(&new);
 
         let workspace = Workspace::create()?;
-        let after = self.run(&workspace, &mut new, options, false)?;
-        let before = self.run(&workspace, &mut old, options, true)?;
+        let before = self.run(&workspace, &mut old, options, Revision::Base)?;
+        let after = self.run(&workspace, &mut new, options, Revision::Current(&before.working))?;
         drop(workspace);
         let mut environments = environments::changed(&mut new, before.units, after.units);
 
         // If it is not known what the commands have read, only a difference shows that they have seen the change.
         let usages = before.usage.zip(after.usage);
-        if usages.is_some() || environments.iter().all(|it| it.before.equals(&it.after)) {
+        let is_built = before.working.iter().all(|line| after.working.contains(line));
+        if is_built && (usages.is_some() || environments.iter().all(|it| it.before.equals(&it.after))) {
             let (old_usage, new_usage) = usages.unwrap_or_else(|| (Usage::default(), Usage::default()));
             let sides = [Side { tree: &old, usage: &old_usage }, Side { tree: &new, usage: &new_usage }];
             add_unread(&base.list_changed(), &sides, &here, &mut environments[0]);
@@ -77,9 +93,11 @@ impl Commands<'_> {
         workspace: &Workspace,
         tree: &mut Tree,
         options: &Options,
-        is_base: bool,
+        revision: Revision<'_>,
     ) -> Result<Printed, RenderError> {
         let folder = tree.unshown(Path::new("."));
+        let is_base = matches!(revision, Revision::Base);
+        let mut working = Vec::new();
         let mut candidates = Vec::new();
         let mut read = Some(BTreeSet::<PathBuf>::new());
         for line in self.lines {
@@ -93,14 +111,10 @@ impl Commands<'_> {
                 Err(error) => Err(error.into()),
             };
 
-            let rendered = match rendered {
-                // The change may add the command's files, or mend them.
-                Err(error) if is_base => {
-                    let missing = Unrendered::new(format!("File {OUTPUT}"), OUTPUT.into(), &error, digest([line]));
-                    Rendered { unrendered: vec![missing], ..Rendered::default() }
-                }
-                other => other?,
-            };
+            let rendered = rendered.or_else(|error| self.describe_failure(line, error, revision))?;
+            if !rendered.objects.is_empty() {
+                working.push(line.clone());
+            }
             candidates.push(Candidate::new(Unit { name: line.clone(), key: line.clone(), rendered }, true));
         }
 
@@ -112,7 +126,30 @@ impl Commands<'_> {
             usage.read.extend(read);
             usage
         });
-        Ok(Printed { units: into_units(candidates), usage })
+        Ok(Printed { units: into_units(candidates), usage, working })
+    }
+
+    /// A command that works for no revision is an error of the command line, and no part of a report.
+    fn describe_failure(
+        &self,
+        line: &str,
+        mut error: RenderError,
+        revision: Revision<'_>,
+    ) -> Result<Rendered, RenderError> {
+        let side = match revision {
+            Revision::Base => "base",
+            Revision::Current(working) if !error.is_fatal() && working.iter().any(|it| it == line) => "change",
+            Revision::Current(_) => return Err(error),
+        };
+        if let RenderError::Program(ProgramError::Failed(..)) = error {
+            (self.log)(&format!("note: for the {side}, {error}"));
+            error = RenderError::Unsupported(HIDDEN_ERROR.to_owned());
+        }
+        if let Revision::Current(_) = revision {
+            error = error.into_rejection();
+        }
+        let failure = Unrendered::new(format!("File {OUTPUT}"), OUTPUT.into(), &error, digest([line]));
+        Ok(Rendered { unrendered: vec![failure], ..Rendered::default() })
     }
 }
 

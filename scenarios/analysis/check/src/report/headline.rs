@@ -1,0 +1,149 @@
+//! The verdict of a check in one sentence.
+
+use std::collections::BTreeSet;
+
+use simulation::number::counted;
+use verdict::text::names;
+use verdict::{Level, NoteKind};
+
+use super::harm::{describe_harm, describe_lost_requests};
+use super::words::{capitalized, describe_effect, goes_wrong, tally};
+use crate::check::Check;
+use crate::comparison::Comparison;
+use crate::entries::{Entry, Status, what_and_why};
+use crate::plan::Kind;
+
+pub(super) fn state_verdict(check: &Check) -> String {
+    let sentence = match &check.change {
+        _ if lacks_evidence(check) => describe_missing_evidence(check),
+        Some(change) if is_worse(change) => format!("Worse: {}", describe_worst(check, change)),
+        Some(change) => describe_passing(check, change),
+        None => describe_failures(check),
+    };
+    format!("{}.", sentence.trim_end_matches('.'))
+}
+
+/// The verdict in a word, for a list of environments.
+pub(super) fn name_verdict(check: &Check) -> String {
+    match &check.change {
+        _ if lacks_evidence(check) => "not judged".to_owned(),
+        None => check.level.name().to_owned(),
+        Some(change) if is_worse(change) => format!("worse: {}", check.level.name()),
+        Some(change) if has_accepted_harm(change) => "accepted".to_owned(),
+        Some(change) => if change.better.is_empty() { "same" } else { "better" }.to_owned(),
+    }
+}
+
+pub(super) fn lacks_evidence(check: &Check) -> bool {
+    check.level == Level::Safe && check.coverage.lacks_evidence() && !check.is_untouched()
+}
+
+fn is_worse(change: &Comparison) -> bool {
+    goes_wrong(change) || !change.worse.is_empty()
+}
+
+fn has_accepted_harm(change: &Comparison) -> bool {
+    !change.accepted.is_empty() || change.verdict.accepted.iter().any(|one| one.worst.until_end)
+}
+
+fn describe_missing_evidence(check: &Check) -> String {
+    let changed = names(check.list_missed().into_iter().map(|one| &one.who));
+    if changed.is_empty() {
+        return "Not judged: no workload ran".to_owned();
+    }
+    format!("Not judged: the change of {changed} could not be tried")
+}
+
+/// What users would notice most.
+fn describe_failures(check: &Check) -> String {
+    let level = capitalized(check.level.name());
+    let controllers = check.judged(Status::Open).filter(|entry| entry.is_lone_controller()).count();
+    let is_only_degraded = check.level == Level::Degraded && check.survey.unanswered.is_empty();
+
+    match check.list_noticed().first() {
+        Some(first) if first.level == Some(check.level) => format!("{level}: {}", describe_with_cause(check, first)),
+        Some(_) => {
+            let worst = Vec::from_iter(check.judged(Status::Open).filter(|entry| entry.level == Some(check.level)));
+            let count = counted(BTreeSet::from_iter(worst.iter().map(|entry| &entry.who)).len(), "workload");
+            let example = worst.first().map(|entry| format!(", such as {} ({})", entry.who, entry.meaning));
+            format!("{level} for {count} without a known route from users{}", String::from_iter(example))
+        }
+        None if controllers > 0 => format!("{level} only for {} with one replica", counted(controllers, "controller")),
+        None if is_only_degraded && !check.unavoidable.is_empty() => {
+            "Degraded at the worst: some pods are missing for a while, and requests fail only until the cluster \
+             notices a failure"
+                .to_owned()
+        }
+        None if is_only_degraded => "Degraded at the worst: some pods are missing for a while".to_owned(),
+        None => tally(&check.survey),
+    }
+}
+
+pub(super) fn describe_with_cause(check: &Check, entry: &Entry) -> String {
+    format!("{} ({})", describe_harm(entry, &check.survey), entry.meaning)
+}
+
+/// What happens at once comes before what needs a failure.
+fn describe_worst(check: &Check, change: &Comparison) -> String {
+    if let Some(objection) = check.judged(Status::Open).find(|entry| entry.run.is_none()) {
+        return objection.text.clone();
+    }
+    // The entry of a finding has the text of its worst failure, which may come after the change.
+    if let Some(harm) = change.own_harm().next() {
+        let is_same = |entry: &&Entry| entry.worst.as_ref().is_some_and(|(worst, _)| *worst == harm.worst);
+        let requests = check.judged(Status::Open).find(is_same).and_then(describe_lost_requests);
+        return requests.unwrap_or_else(|| format!("when the change is made, {}", what_and_why(harm)));
+    }
+    match check.judged(Status::Open).next() {
+        Some(first) => describe_harm(first, &check.survey),
+        None => describe_effect(change),
+    }
+}
+
+fn describe_passing(check: &Check, change: &Comparison) -> String {
+    if has_accepted_harm(change) {
+        return "Accepted: the change does harm, but exceptions allow all of it".to_owned();
+    }
+    if check.coverage.not_judged.iter().any(|one| one.is_changed) {
+        return "Accepted: a part of the change is not judged, and an exception allows that".to_owned();
+    }
+    if change.is_empty {
+        return "Same: the change alters nothing that is simulated".to_owned();
+    }
+
+    let verdict = match change.better.is_empty() {
+        true => format!("Same: no workload fares worse or better in {}", name_tried_failures(check)),
+        false if check.survey.trials.iter().any(|one| one.failure.kind != Kind::Change) => {
+            format!("Better: {}", describe_effect(change))
+        }
+        // `--only` has left out the trials, and perhaps failures.
+        false => format!("Better: {} in {}", describe_effect(change), name_tried_failures(check)),
+    };
+    let has_note = |kind| check.notes.iter().any(|entry| entry.note.kind == kind);
+    let limits = [
+        (!check.survey.unanswered.is_empty(), "some failures have no answer"),
+        (has_note(NoteKind::Protection), "a protection is weaker"),
+        (has_note(NoteKind::NotSimulated), "not all of the change is simulated"),
+        (has_note(NoteKind::Assumed) || !check.new_labels.is_empty(), "the result rests on an assumption"),
+    ];
+    let limits = Vec::from_iter(limits.into_iter().filter(|(holds, _)| *holds).map(|(_, words)| words.to_owned()));
+    if limits.is_empty() { verdict } else { format!("{verdict}, but {}", join_words(&limits, "and")) }
+}
+
+/// `a drain or an upgrade`
+fn name_tried_failures(check: &Check) -> String {
+    let mut tried = Vec::new();
+    for kind in Kind::ALL {
+        if check.survey.failures.iter().any(|one| one.failure.kind == kind) {
+            tried.push(format!("{} {}", if kind == Kind::Upgrade { "an" } else { "a" }, kind.noun()));
+        }
+    }
+    if tried.is_empty() { "what was tried".to_owned() } else { join_words(&tried, "or") }
+}
+
+fn join_words(words: &[String], conjunction: &str) -> String {
+    match words {
+        [first @ .., last] if !first.is_empty() => format!("{} {conjunction} {last}", first.join(", ")),
+        _ => words.concat(),
+    }
+}
