@@ -86,8 +86,7 @@ impl<'a> Application<'a> {
 impl<'a> Workload<'a> {
     /// Those that keep running: also sidecars, but no other init containers.
     pub fn containers(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
-        let sidecars = list(self.pod, "/spec/initContainers").iter().filter(|it| it["restartPolicy"] == "Always");
-        list(self.pod, "/spec/containers").iter().chain(sidecars)
+        import::servers::list_lasting(references::Manifest(self.object)).map(|container| container.0)
     }
 
     pub fn all_containers(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
@@ -134,16 +133,6 @@ pub(crate) fn target(object: &Value) -> String {
     match namespace(object) {
         "default" => kind_and_name(object),
         namespace => format!("{} -n {namespace}", kind_and_name(object)),
-    }
-}
-
-/// All strings within a value.
-pub(crate) fn texts(value: &Value) -> Vec<&str> {
-    match value {
-        Value::String(text) => vec![text.as_str()],
-        Value::Array(items) => items.iter().flat_map(texts).collect(),
-        Value::Object(fields) => fields.values().flat_map(texts).collect(),
-        _ => Vec::new(),
     }
 }
 

@@ -8,7 +8,8 @@
 //! (objects in documents), `infer` (objects that others refer to and that the files lack), `facts` (time, version and
 //! address ranges), `order`. Reading takes time linear in the size of the files.
 //!
-//! [`mod@derive`] completes manifests to a cluster, with the descriptions of [`operators`].
+//! [`mod@derive`] completes manifests to a cluster, with the descriptions of [`operators`]. `servers` reads the ports
+//! and paths of images from manifests.
 //!
 //! Values of Secrets are replaced while reading; see `secrets`. [`Dump`] writes a file again without them.
 
@@ -27,6 +28,8 @@ pub mod operators;
 mod order;
 mod ranges;
 mod secrets;
+#[doc(hidden)]
+pub mod servers;
 mod source;
 mod stream;
 #[cfg(test)]
