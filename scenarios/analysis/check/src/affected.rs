@@ -150,6 +150,7 @@ fn select_change(whole: &Change, kept: &BTreeSet<Subject>) -> Change {
     part.objections = whole.objections.clone();
     part.not_judged = whole.not_judged.clone();
     part.noted = whole.noted.clone();
+    part.written = whole.written.clone();
     part.links = whole.links.clone();
     part.releases = whole.releases.clone();
     part.releases.iter_mut().for_each(|release| release.objects.retain(|who| kept.contains(who)));

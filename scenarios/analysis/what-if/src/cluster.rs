@@ -16,6 +16,7 @@ use simulation::number::counted;
 use simulation::policy::Policy;
 use simulation::saved_cluster;
 use simulation::session::{CommonStart, Overrides, Session, StartError};
+use simulation::spec::images;
 use simulation::spec::karpenter::list_node_pools;
 use verdict::Level;
 use verdict::coverage::Unjudged;
@@ -26,6 +27,7 @@ use crate::derivation::Derivation;
 use crate::error::{AnswerError, QuestionError};
 pub use crate::fork::{Fork, Progress, Quiet, Ran};
 use crate::fork::{check_interrupt, contained, start};
+use crate::learned_ports::learn_ports;
 use crate::nodes::{Node, Nodes};
 use crate::paths::{common_folder, names_from};
 pub use crate::provisioning::{Autoscaler, Group};
@@ -153,7 +155,8 @@ impl Cluster {
             self.saved = Arc::new(saved);
         }
 
-        let (change, assumed) = self.prepare(proposal);
+        let (mut change, assumed) = self.prepare(proposal);
+        self.learn_images(&mut change);
         if let Some(derivation) = &mut self.derivation {
             derivation
                 .fit(&change.list_written(), &mut self.spec)
@@ -161,6 +164,26 @@ impl Cluster {
             self.read_nodes();
         }
         (change, assumed)
+    }
+
+    /// Adds what the base shows of the images that the project does not describe.
+    fn learn_images(&mut self, change: &mut Change) {
+        let folder = UserFiles::real().folder(".");
+        let stated = self.spec.get("images").cloned().unwrap_or_else(|| json!({}));
+        // The start reports a description that cannot be read.
+        let Ok(described) = images::from_script(&stated, &folder) else { return };
+        let learned = learn_ports(&self.objects().objects, change, &described);
+        if learned.images.is_empty() {
+            return;
+        }
+
+        let mut entries = images::in_text(&stated, &folder).unwrap_or(stated);
+        for (image, ports) in learned.images {
+            entries[&image]["partial"] = true.into();
+            entries[&image]["ports"] = json!(ports);
+        }
+        self.spec["images"] = entries;
+        change.links.assumptions.extend(learned.assumptions);
     }
 
     fn prepare(&self, proposal: Proposal) -> (Change, Vec<String>) {

@@ -6,6 +6,7 @@
 //! * `text` – statements as a whole script; `judging` – those for its verdict; `paths` – its folder.
 //! * [`cluster`] – starts the cluster; `fork` – runs statements in copies; [`answer`] – the answer over all seeds.
 //! * `provisioning` – what adds nodes there; `derivation` – the cluster for manifests.
+//! * `learned_ports` – the ports of images, as the base of a change shows them.
 //! * [`patch`] – changes that are made before a question; [`remedy`] – searches for those that help.
 //! * [`error`] – the errors of this crate.
 
@@ -21,6 +22,7 @@ mod derivation;
 pub mod error;
 mod fork;
 mod judging;
+mod learned_ports;
 mod node_changes;
 pub mod nodes;
 pub mod patch;

@@ -116,7 +116,7 @@ fn comes_with_maker(manifest: &Value) -> bool {
     secret.kind() == "Secret" && !secret.annotation(import::operators::MADE_BY_HOOK).is_set()
 }
 
-fn find_maker(manifest: &Value) -> Option<Subject> {
+pub(crate) fn find_maker(manifest: &Value) -> Option<Subject> {
     let (kind, name) = Manifest(manifest).annotation(MADE_BY).text().split_once('/')?;
     Some(Subject { kind: kind.to_owned(), name: name.to_owned(), ..subject(manifest) })
 }

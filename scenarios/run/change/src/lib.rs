@@ -10,8 +10,10 @@
 //! * `tools` – how kubectl, Helm, Flux and Argo CD turn that into steps; `step` – that type; `plan` – all steps.
 //! * `delivery` – runs the steps; `health` – what they wait for; `claims` – the data that a change may delete.
 //! * `requests` – the command for one object; `objection` – what was refused.
+//! * `accounting` – the notes on the edits that are neither simulated nor harmless.
 //! * [`manifest`] – names and options of a manifest; `hooks` – recognises hooks.
 
+mod accounting;
 mod claims;
 mod custom;
 mod delivery;

@@ -46,6 +46,7 @@ impl Proposal {
             not_judged: inert.chain(unrendered).collect(),
             reinstalled: list_reinstalled(&base, &self.manifests),
             noted: prepared.noted.iter().chain(&removal.noted).map(Unjudged::from).collect(),
+            written: [prepared.written, removal.written].concat(),
             base: prepared.base,
             manifests: prepared.change,
             provided: prepared.provided,

@@ -38,6 +38,10 @@ pub struct Change {
     /// The same for parts that pass a gate with a note.
     #[serde(serialize_with = "serialize_unjudged")]
     pub noted: Vec<Unjudged>,
+    /// The edited objects that the cluster may not get as they are written, before and after; `null` if missing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub written: Vec<[Value; 2]>,
     #[serde(skip_serializing_if = "ChangedLinks::is_empty")]
     pub links: ChangedLinks,
 }

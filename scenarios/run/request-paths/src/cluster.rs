@@ -14,16 +14,14 @@ use wavetank_reports::account::Subject;
 /// A longer chain of ExternalName Services is taken for a loop.
 const MAX_ALIASES: usize = 16;
 
-const KINDS: [Kind; 10] = [
+const KINDS: [Kind; 8] = [
     Kind::Service,
     Kind::Ingress,
     Kind::NetworkPolicy,
     Kind::Namespace,
     Kind::ConfigMap,
     Kind::ServiceAccount,
-    Kind::Role,
     Kind::RoleBinding,
-    Kind::ClusterRole,
     Kind::ClusterRoleBinding,
 ];
 

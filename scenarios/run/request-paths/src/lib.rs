@@ -8,7 +8,7 @@
 //! * `router` – the rule that takes a request; `routes` – its backends; `settings` – the addresses in a workload.
 //! * `search` – finds all paths; `follow` – follows one from its Service to a container, and asks `policies`.
 //! * `comparison` – the requests that get a worse answer after a change.
-//! * `served` – the ports at which a lost request matters; `rights` – what RBAC allows a pod.
+//! * `served` – the ports at which a lost request matters; `rights` – the pods that have a role.
 
 mod answer;
 mod cluster;
@@ -30,7 +30,6 @@ pub use self::cluster::{Cluster, Objects, is_headless, list_kinds, list_objects}
 pub use self::comparison::{Comparison, Regression, Revision, Withdrawal, compare_revisions};
 pub use self::follow::find_unshown_port;
 pub use self::path::{Client, Destination, Evidence, Mention, Path};
-pub use self::rights::{Right, Rights};
 pub use self::routes::{is_route, list_route_backends};
 pub use self::search::find_paths;
 pub use self::served::{find_server, is_served};

@@ -1,8 +1,11 @@
 //! Parts of manifests that are stored but have no effect in the simulator.
 //!
 //! They are the rows of `ignored/assumed.yaml`. All other fields are in `ignored/silent.yaml`, which only the tests
-//! read: they compare both with the Kubernetes schema and with the engine's source.
+//! read: they compare both with the Kubernetes schema and with the engine's source. `ignored/edits.yaml` says
+//! which edits of a change get a note.
 
+#[doc(hidden)]
+pub mod edits;
 mod paths;
 mod search;
 mod table;

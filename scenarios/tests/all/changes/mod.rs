@@ -2,6 +2,7 @@
 
 mod answers;
 mod builds;
+mod fields;
 mod links;
 mod one_verdict;
 mod placements;

@@ -177,27 +177,24 @@ changes:
     says: has a shorter preStop hook; this caused no new finding in any trial
   - name: a read-only root file system
     after: {web/spec/template/spec/containers/0/securityContext: {readOnlyRootFilesystem: true}}
-    says: gets readOnlyRootFilesystem; whether its program works with that is not simulated
+    says: securityContext.readOnlyRootFilesystem`; whether its program works with that is not simulated
   - name: a removed verb
     before: {role: *role, binding: *binding}
     after: {role/rules/0/verbs: [get]}
-    says: loses the RBAC right to list pods
+    says: role/reader changes `rules`
   - name: a deleted Ingress
     after: {ingress: null}
     says: ingress/front no longer takes requests
   - name: a policy of another plugin
     after: {other: {apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: guard}, spec: {}}}
     says: it may route or block requests, which is not simulated
-  - name: a probe at a port that the program does not declare
-    after: {web/spec/template/spec/containers/0/readinessProbe/httpGet/port: 8081}
-    says: declares or probes other ports
   - name: another class of an Ingress
     after: {ingress/spec/ingressClassName: ngnix}
     says: whether a controller serves it is not known
   - name: a policy that admits other clients
     before: {policy: *policy, policy/spec/ingress: [{from: [{ipBlock: {cidr: 10.0.0.0/8}}]}], policy/spec/egress: [*to-cart, *dns]}
     after: {policy/spec/ingress: [{from: [{ipBlock: {cidr: 10.1.0.0/16}}]}]}
-    says: loses the NetworkPolicy rule for 10.0.0.0/8
+    says: networkpolicy/guard changes `spec.ingress`
 
   # Harmless, although cart loses requests in every rollout.
   - {name: a new image, after: {cart/spec/template/spec/containers/0/image: "shop/cart:2"}, says: as in any of its rollouts}

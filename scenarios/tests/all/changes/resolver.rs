@@ -11,8 +11,11 @@ fn check_group(group: &str) -> String {
     rows.map(|(place, row)| check_row(&format!("{group}-{place}"), row)).collect()
 }
 
-fn check_row(folder_name: &str, row: &Value) -> String {
+pub(super) fn check_row(folder_name: &str, row: &Value) -> String {
     let folder = write_sides(folder_name, &row["before"], &row["after"]);
+    if let Some(project) = row["project"].as_str() {
+        folder.write("wavetank.toml", project);
+    }
     let outcome = folder.run("check new --base old --no-remedies --fail-on degraded --seeds 1..1 --json");
     let report = outcome.json();
     let open = report["findings"].as_array().unwrap().iter().filter(|finding| finding["status"] == "open");

@@ -21,6 +21,7 @@ use simulation::session::{Nanos, Session};
 use wavetank_engine::objects::Kind;
 use wavetank_reports::account::Subject;
 
+use crate::accounting::Edits;
 use crate::claims::list_held_data;
 use crate::health::{Progress, SECOND, find_progress};
 use crate::manifest::subject;
@@ -32,10 +33,10 @@ use crate::value::Change;
 /// Applies a change, and adds what has happened to the session for its verdict. Returns what went wrong.
 pub fn apply<D: Driver>(change: &Change, driver: &mut D) -> Result<Vec<Objection>, D::Error> {
     let plan = driver.with_session(|session| Plan::of(change, session))?;
+    let edits = driver.with_session(|session| Edits::of(change, &plan, session))?;
     let before = driver.with_session(|session| (!change.base.is_empty()).then(|| session.clone()))?;
     let mut applied = AppliedChange {
         objections: change.objections.clone(),
-        noted: change.noted.clone(),
         links: change.links.clone(),
         warnings: plan.warnings.clone(),
         claims: driver.with_session(|session| list_held_data(session))?,
@@ -54,7 +55,8 @@ pub fn apply<D: Driver>(change: &Change, driver: &mut D) -> Result<Vec<Objection
     }
     delivery.carry_out(&plan)?;
 
-    let applied = delivery.applied;
+    let mut applied = delivery.applied;
+    applied.notes = driver.with_session(|session| edits.list_notes(&applied, session))?;
     let objections = applied.objections.clone();
     driver.with_session(|session| session.judging_mut().change.append(applied))?;
     Ok(objections)

@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::expansion::{Custom, Expansion, is_deployed_hook, is_skipped};
 use super::links::{ChangedLinks, Revisions};
 use super::manifest::{Id, id, is_custom, is_part_of, listed, qualified, template};
+use super::written::{keep_altered, list_edited};
 use super::{
     Derived, Inert, Options, Stage, detach, missing, pull_local_images, saved_pods, stage, storage, take_nodes,
 };
@@ -33,6 +34,8 @@ pub struct Prepared {
     pub inert: Vec<Inert>,
     /// The same for kinds whose change only gets a note.
     pub noted: Vec<Inert>,
+    /// The edited objects that the cluster may not get as they are written, before and after; `null` if missing.
+    pub written: Vec<[Value; 2]>,
     pub links: ChangedLinks,
 }
 
@@ -55,6 +58,7 @@ impl Prepared {
         prepared.compare(&present, &old, &mut new, options);
         prepared.assumed.extend(new.stand_ins().filter(|line| derived.is_none_or(|it| !it.assumed.contains(line))));
 
+        prepared.written = list_edited(&present, &old, &new);
         let [old_unstored, unstored] = [&old, &new].map(list_unstored);
         let take_hooks = |side: &mut Expansion| {
             Vec::from_iter(side.hooks.drain(..).filter(|it| is_deployed_hook(it) || is_skipped(it)))
@@ -84,6 +88,8 @@ impl Prepared {
             let lines = detach(&mut prepared.change, &cluster);
             prepared.assumed.extend(lines.into_iter().filter(|line| !derived.assumed.contains(line)));
         }
+
+        keep_altered(&mut prepared.written, [&prepared.base, &prepared.change]);
 
         let sides = [prepared.base.iter().chain(&old_unstored), prepared.change.iter().chain(&unstored)];
         let inferred = if derived.is_some() { &[] } else { saved.supposed.as_slice() };

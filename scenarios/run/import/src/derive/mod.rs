@@ -5,6 +5,7 @@
 //! * `written_nodes` – the nodes that the manifests have; `needs` – what answers on fitted nodes depend on.
 //! * `change` – the same for a change, to such a cluster or to a saved one; `saved_pods` – where operators have pods.
 //! * `links` – the needs that a change leaves unmet, and what is assumed about its objects.
+//! * `written` – the edited objects that the cluster does not get as they are written.
 
 mod change;
 mod demand;
@@ -17,6 +18,7 @@ mod nodes;
 mod room;
 mod saved_pods;
 mod storage;
+mod written;
 mod written_nodes;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use wavetank_engine::objects::{Object, Uid};
 use wavetank_reports::account::{Reason, Subject};
 
-use super::Effect;
 use super::coverage::Unjudged;
+use super::{Effect, Note};
 
 /// All changes that were applied since the cluster was copied.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -26,8 +26,8 @@ pub struct AppliedChange {
     pub hooks: BTreeSet<Subject>,
     /// What fails without the change too, and so could not be tried.
     pub unjudged: Vec<Unjudged>,
-    /// The changed objects of kinds that are not simulated, and only get a note.
-    pub noted: Vec<Unjudged>,
+    /// The edits that are neither simulated nor harmless.
+    pub notes: Vec<Note>,
     pub links: ChangedLinks,
     pub warnings: Vec<String>,
     /// The claims that held data before a change.
@@ -59,7 +59,7 @@ impl AppliedChange {
         self.without_replicas.extend(later.without_replicas);
         self.hooks.extend(later.hooks);
         self.unjudged.extend(later.unjudged);
-        self.noted.extend(later.noted);
+        self.notes.extend(later.notes);
         self.links.append(later.links);
         self.warnings.extend(later.warnings);
         for (claim, data) in later.claims {

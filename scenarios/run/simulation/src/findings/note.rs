@@ -14,6 +14,10 @@ pub struct Note {
     pub who: Subject,
     /// What follows the name of the object: `loses its readiness probe`.
     pub text: String,
+    /// All edited fields that are not simulated. The text names only the first few.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub fields: Vec<String>,
     /// For a protection: the findings that it prevents.
     #[serde(skip)]
     #[doc(hidden)]
@@ -35,17 +39,17 @@ pub enum NoteKind {
 impl Note {
     #[doc(hidden)]
     pub fn about_assumption(who: &Subject, text: String) -> Self {
-        Note { kind: NoteKind::Assumed, who: who.clone(), text, prevents: &[] }
+        Note { kind: NoteKind::Assumed, who: who.clone(), text, fields: Vec::new(), prevents: &[] }
     }
 
     #[doc(hidden)]
     pub fn about_protection(who: &Subject, text: String, prevents: &'static [FindingName]) -> Self {
-        Note { kind: NoteKind::Protection, who: who.clone(), text, prevents }
+        Note { kind: NoteKind::Protection, who: who.clone(), text, fields: Vec::new(), prevents }
     }
 
     #[doc(hidden)]
     pub fn about_unsimulated(who: &Subject, text: String) -> Self {
-        Note { kind: NoteKind::NotSimulated, who: who.clone(), text, prevents: &[] }
+        Note { kind: NoteKind::NotSimulated, who: who.clone(), text, fields: Vec::new(), prevents: &[] }
     }
 }
 

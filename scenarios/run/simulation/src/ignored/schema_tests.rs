@@ -1,4 +1,4 @@
-//! Both tables against the Kubernetes schema and the engine's source.
+//! The tables against the Kubernetes schema and the engine's source.
 //!
 //! Every field has an effect, or has none that a run could see in a real cluster, or raises an assumption.
 
@@ -107,7 +107,8 @@ type Fields = BTreeMap<String, Field>;
 static SCHEMA: LazyLock<BTreeMap<&str, Fields>> = LazyLock::new(|| {
     // Looking up a type reads the whole schema.
     let mut types = BTreeMap::new();
-    let kinds = paths::kinds().filter(|it| WALKED.contains(&it.plural()) || TABLE.resources.contains_key(it.plural()));
+    let has_rows = |resource: &str| TABLE.resources.contains_key(resource) || edits::KINDS.contains_key(resource);
+    let kinds = paths::kinds().filter(|it| WALKED.contains(&it.plural()) || has_rows(it.plural()));
     let of = |kind: Kind| {
         let version = kind.api_version().rsplit('/').next().unwrap();
         let mut fields = Fields::new();
@@ -249,6 +250,62 @@ fn the_files_of_a_row_read_its_fields() {
         }
     }
     assert_none("not read", wrong);
+}
+
+#[test]
+fn every_path_of_an_edit_is_in_the_schema() {
+    let mut wrong = Vec::new();
+    for group in edits::GROUPS.iter() {
+        for (kind, place) in group.list_places() {
+            // The schemas of custom kinds are not bundled.
+            let resource = if kind == edits::ANY_KIND { "pods" } else { kind.as_str() };
+            let Some(fields) = SCHEMA.get(resource) else { continue };
+            for path in group.rows.iter().flat_map(|row| paths::expand(&row.paths)) {
+                let (steps, key) = paths::steps(place, &path);
+                if !fields.get(&joined(&steps)).is_some_and(|at| key.is_none() || at.written.starts_with("map[")) {
+                    wrong.push(format!("{resource}: {path}"));
+                }
+            }
+        }
+    }
+    assert_none("not in the schema", wrong);
+}
+
+#[test]
+fn every_simulated_edit_is_read() {
+    let mut wrong = Vec::new();
+    let silent = BTreeSet::from_iter(silent().into_iter().map(|it| (it.resource, it.path)));
+    for resource in WALKED {
+        for leaf in leaves(resource).filter(|leaf| is_simulated_edit(resource, leaf)) {
+            if !upwards(leaf).any(|path| silent.contains(&(resource, path.to_owned()))) {
+                wrong.push(format!("{resource}: {leaf}"));
+            }
+        }
+    }
+
+    for row in edits::GROUPS.iter().flat_map(|group| &group.rows) {
+        assert_eq!([&row.simulated, &row.harmless, &row.noted].into_iter().flatten().count(), 1, "{}", row.paths);
+        let Some(files) = row.simulated.as_deref().filter(|files| *files != "silent.yaml") else { continue };
+        let source = String::from_iter(files.split_whitespace().map(|file| code(&engine().join("..").join(file))));
+        for path in paths::expand(&row.paths) {
+            let field = path.rsplit(['.', '/']).next().unwrap();
+            if !reads(&source, field) && !has_word(&source, ".", field) {
+                wrong.push(format!("{path} in {files}"));
+            }
+        }
+    }
+    assert_none("not read", wrong);
+}
+
+fn is_simulated_edit(resource: &str, leaf: &str) -> bool {
+    let mut rows = &edits::KINDS[resource].root;
+    let mut row = None;
+    for step in leaf.split('.') {
+        let Some(inner) = rows.find(step) else { break };
+        rows = inner;
+        row = inner.row.or(row);
+    }
+    row.is_some_and(|row| row.simulated.is_some())
 }
 
 /// Fields that always raise, of which the engine gives a part of the effect.

@@ -2,6 +2,9 @@
 //!
 //! A change that deletes a workload is taken to mean that. It is an outage only if a Service is left without pods.
 
+use std::collections::BTreeMap;
+
+use simulation::findings::Note;
 use wavetank_engine::objects::{Kind, Pod};
 
 use super::inventory::{Group, Inventory};
@@ -46,6 +49,20 @@ fn describe_reset(inventory: &Inventory, undone: &Finding, lowest: i64, desired:
         fewer.add(available < desired, length);
     }
     fewer.finding(&undone.who, Effect::Fewer { available: lowest, desired }, undone.reasons.clone())
+}
+
+/// The notes on requests, and then those on edits. An edit joins the note that its object has already.
+pub(super) fn join_notes(inventory: &Inventory, mut notes: Vec<Note>) -> Vec<Note> {
+    let places = BTreeMap::from_iter(notes.iter().enumerate().map(|(place, note)| (note.who.clone(), place)));
+    for of_edit in &inventory.session.judging().change.notes {
+        if let Some(&place) = places.get(&of_edit.who) {
+            notes[place].text += &format!(". It {}", of_edit.text);
+            notes[place].fields.extend_from_slice(&of_edit.fields);
+        } else {
+            notes.push(of_edit.clone());
+        }
+    }
+    notes
 }
 
 /// The workloads that the change has deleted.

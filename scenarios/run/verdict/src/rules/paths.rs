@@ -5,7 +5,7 @@ mod levels;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use request_paths::{Client, Cluster, Doubt, Evidence, Objects, Path, Regression, Revision, Rights, Withdrawal};
+use request_paths::{Client, Cluster, Doubt, Evidence, Objects, Path, Regression, Revision, Withdrawal};
 use simulation::findings::Note;
 use wavetank_engine::objects::{Kind, Object};
 use wavetank_reports::account::BrokenLink;
@@ -79,8 +79,6 @@ pub(super) fn compare_paths(inventory: &Inventory) -> Results {
         notes.push(Note::about_unsimulated(&who, format!("may break requests {}: {why}", Reason::names(paths))));
     }
     notes.extend(sides.describe_withdrawn(&comparison.withdrawn, &services));
-    notes.extend(describe_lost_clients(before.paths, after.paths, &services));
-    notes.extend(sides.describe_lost_rights());
     Results { findings: group_by_link(broken), notes, warnings: Vec::new(), broken: services }
 }
 
@@ -90,19 +88,6 @@ fn find_doubted<'a>(path: &'a Path, doubt: &'a Doubt) -> &'a Subject {
         Doubt::Policy { policy: who, .. } | Doubt::ExternalName { service: who } => who,
         _ => path.sender().expect("the other doubts are about routes"),
     }
-}
-
-/// A note for each Service whose NetworkPolicies admit other clients than before. The files may not show those clients.
-fn describe_lost_clients(before: &[Path], after: &[Path], mentioned: &BTreeSet<Subject>) -> Vec<Note> {
-    let has_rules = |path: &&Path| !path.admitted.is_empty();
-    let earlier = BTreeMap::from_iter(before.iter().filter(has_rules).map(|path| (&path.to, &path.admitted)));
-    let describe = |path: &Path| {
-        let service = path.service().filter(|service| !mentioned.contains(service))?;
-        let lost = Reason::names(earlier.get(&path.to)?.iter().filter(|client| !path.admitted.contains(client)));
-        let text = format!("loses the NetworkPolicy rule for {lost}; whether such a client calls it is not known");
-        (!lost.is_empty()).then(|| (service.clone(), Note::about_unsimulated(service, text)))
-    };
-    BTreeMap::from_iter(after.iter().filter(has_rules).filter_map(describe)).into_values().collect()
 }
 
 /// The paths that cannot work. Perhaps no client uses them, so they are only "degraded".
@@ -226,18 +211,5 @@ impl Sides<'_> {
             Note::about_unsimulated(who, text)
         };
         by_owner.into_iter().map(describe).collect()
-    }
-
-    fn describe_lost_rights(&self) -> Vec<Note> {
-        let [before, after] = [&self.before, &self.after].map(Rights::of);
-        let describe = |(who, pod): (&&Subject, &&_)| {
-            let had = before.list(self.before.workloads().get(who)?);
-            let has = after.list(pod);
-            let lost = had.difference(&has).filter(|old| !has.iter().any(|new| new.includes(old)));
-            let lost = Reason::names(lost.map(|right| format!("{} {}", right.verb, right.resource)));
-            let text = format!("loses the RBAC right to {lost}; whether its program needs that is not simulated");
-            (!lost.is_empty()).then(|| Note::about_unsimulated(who, text))
-        };
-        self.after.workloads().iter().filter_map(describe).collect()
     }
 }

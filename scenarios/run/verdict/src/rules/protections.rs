@@ -1,24 +1,22 @@
-//! The notes on a change: each protection that it removes or weakens, and each setting whose effect is not simulated.
+//! The notes on the protections that a change removes or weakens.
 //!
 //! A row measures one setting as a number, which is higher for more protection. A note is due if the number falls.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use api::json::{integer, list, present, scalar_at, text};
+use api::json::{integer, list, present, text};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::Value;
 use simulation::findings::Note;
-use wavetank_engine::objects::quantity::Quantity;
 use wavetank_engine::objects::{Kind, Object, Pod, json};
 
 use super::FindingName::{
     BelowBudget, DrainedTogether, MayShareNode, PodsEvictedTogether, PodsLostTogether, PodsReplacedTogether,
     QuorumLost, ReadyBeforeBalancer, ReadyTooEarly, RolloutStuck, SingleReplica, StopsTooEarly, TooFewPods,
 };
-use super::coverage::Unjudged;
 use super::inventory::{Inventory, selector};
-use super::{FindingName, Reason, Subject};
+use super::{FindingName, Subject};
 
 const OF_BUDGET: &[FindingName] = &[DrainedTogether, PodsEvictedTogether, QuorumLost, TooFewPods];
 const OF_SPREAD: &[FindingName] = &[MayShareNode, PodsLostTogether, QuorumLost, TooFewPods, BelowBudget];
@@ -30,24 +28,19 @@ struct Row {
     removed: &'static str,
     weakened: &'static str,
     measure: fn(&Value) -> i64,
-    /// `None` for a setting that is not simulated.
-    prevents: Option<&'static [FindingName]>,
+    prevents: &'static [FindingName],
 }
 
 const fn protection(words: [&'static str; 2], measure: fn(&Value) -> i64, prevents: &'static [FindingName]) -> Row {
-    Row { removed: words[0], weakened: words[1], measure, prevents: Some(prevents) }
-}
-
-const fn unsimulated(words: &'static str, measure: fn(&Value) -> i64) -> Row {
-    Row { removed: words, weakened: words, measure, prevents: None }
+    Row { removed: words[0], weakened: words[1], measure, prevents }
 }
 
 fn count(value: &Value, pointer: &str) -> i64 {
     present(value, pointer).into()
 }
 
-/// Each is measured on a container, whose `securityContext` has that of its pod merged in.
-const OF_CONTAINERS: [Row; 10] = [
+/// Each is measured on a container.
+const OF_CONTAINERS: [Row; 4] = [
     protection(["loses its readiness probe", ""], |it| count(it, "/readinessProbe"), &[ReadyTooEarly]),
     protection(["loses its startup probe", ""], |it| count(it, "/startupProbe"), &[ReadyTooEarly]),
     protection(["loses its liveness probe", ""], |it| count(it, "/livenessProbe"), &[]),
@@ -56,14 +49,6 @@ const OF_CONTAINERS: [Row; 10] = [
         measure_pre_stop,
         &[StopsTooEarly, ReadyBeforeBalancer, SingleReplica, PodsEvictedTogether],
     ),
-    unsimulated("gets a preStop hook of unknown duration", |it| (measure_pre_stop(it) < i64::MAX).into()),
-    unsimulated("gets readOnlyRootFilesystem", |it| (it["securityContext"]["readOnlyRootFilesystem"] != true).into()),
-    unsimulated("gets runAsNonRoot", |it| (it["securityContext"]["runAsNonRoot"] != true).into()),
-    unsimulated("gets runAsUser", |it| (integer(it, "/securityContext/runAsUser").unwrap_or(0) == 0).into()),
-    unsimulated("drops more capabilities", |it| -(list(it, "/securityContext/capabilities/drop").len() as i64)),
-    unsimulated("gets a lower memory limit", |it| {
-        Quantity::parse(&scalar_at(it, "/resources/limits/memory")).map_or(i64::MAX, |limit| limit.value())
-    }),
 ];
 
 /// Each is measured on the `spec` of a workload.
@@ -85,16 +70,6 @@ const OF_WORKLOADS: [Row; 9] = [
     protection(["gets the strategy Recreate", ""], |it| (it["strategy"]["type"] != "Recreate").into(), OF_STRATEGY),
     protection(["loses the strategy Recreate, and has a volume", ""], measure_handover, &[RolloutStuck]),
     protection(["", "gets a higher maxUnavailable for its rollouts"], measure_pace, OF_STRATEGY),
-];
-
-/// Fields that only a controller outside of the simulation acts on, with what follows the object's name if they change.
-const OF_ROUTING: [(Kind, &str, &str); 2] = [
-    (Kind::Ingress, "/spec/ingressClassName", "gets another class; whether a controller serves it is not known"),
-    (
-        Kind::Service,
-        "/spec/publishNotReadyAddresses",
-        "changes publishNotReadyAddresses; how the peers that look up unready pods react is not known",
-    ),
 ];
 
 /// A hook whose time is not known counts as a long one.
@@ -161,16 +136,6 @@ pub(super) fn list_notes(inventory: &Inventory) -> Vec<Note> {
         notes.extend(of_autoscaler.map(|text| Note::about_protection(who, text.to_owned(), OF_SIZE)));
     }
     notes.extend(compare_budgets(inventory));
-    notes.extend(compare_namespaces(inventory));
-    for (kind, field, words) in OF_ROUTING {
-        let mut changed = inventory.changed(kind, field);
-        changed.retain(|who| inventory.causes.before.originals.contains_key(&(kind, who.key())));
-        notes.extend(changed.iter().map(|who| Note::about_unsimulated(who, words.to_owned())));
-    }
-
-    let describe = |one: &Unjudged| format!("is part of the change; {}, which is not simulated", one.why);
-    let noted = inventory.session.judging().change.noted.iter();
-    notes.extend(noted.map(|one| Note::about_unsimulated(&one.who, describe(one))));
     notes
 }
 
@@ -189,55 +154,13 @@ fn compare_workload(who: &Subject, old: &Object, new: &Object, is_autoscaled: bo
         };
         let place = if is_only { String::new() } else { format!(" in container {}", text(container, "/name")) };
         notes.extend(OF_CONTAINERS.iter().filter_map(|row| row.compare(who, earlier, container, &place)));
-        if has_only_new_ports(earlier, container) {
-            let text =
-                format!("declares or probes other ports{place}, but has the same image, arguments and variables");
-            notes.push(Note::about_unsimulated(who, text + "; its program is assumed to listen on the new ports"));
-        }
     }
     notes
 }
 
-/// A declared port does not make a program listen there.
-fn has_only_new_ports(old: &Value, new: &Value) -> bool {
-    let ports = |container| {
-        let declared = list(container, "/ports").iter().map(|it| integer(it, "/containerPort"));
-        BTreeSet::from_iter(declared.flatten())
-    };
-    let probed = |container: &Value| {
-        let probes = ["readinessProbe", "livenessProbe", "startupProbe"].map(|name| &container[name]);
-        let port = |probe: &Value| ["httpGet", "tcpSocket", "grpc"].iter().find_map(|it| probe[it]["port"].as_i64());
-        BTreeSet::from_iter(probes.into_iter().filter_map(port))
-    };
-    let is_moved = !ports(old).is_subset(&ports(new)) && !ports(new).is_subset(&ports(old));
-    let is_probed_elsewhere = !probed(old).is_empty() && !probed(new).is_subset(&(&probed(old) | &ports(old)));
-    let is_same_program = ["image", "command", "args", "env", "envFrom"].iter().all(|key| old[key] == new[key]);
-    is_same_program && (is_moved || is_probed_elsewhere)
-}
-
-/// Gateways, policies and webhooks in other files may select a namespace by its labels.
-fn compare_namespaces(inventory: &Inventory) -> Vec<Note> {
-    let describe = |old: &Arc<Object>| {
-        let new = inventory.session.world().object(Kind::Namespace, &old.key())?;
-        let lost = old.meta().labels.iter().filter(|(key, _)| new.meta().labels.get(*key).is_none());
-        let lost = Reason::names(lost.map(|(key, _)| key));
-        let text = format!("loses the label {lost}; a Gateway or a policy in other files may select it by that label");
-        (!lost.is_empty()).then(|| Note::about_unsimulated(&Subject::new("Namespace", &old.key()), text))
-    };
-    list_objects(inventory, Kind::Namespace, true).iter().filter_map(describe).collect()
-}
-
 fn list_containers(spec: &Value) -> Vec<Value> {
     let pod = &spec["template"]["spec"];
-    let mut all = [list(pod, "/containers"), list(pod, "/initContainers")].concat();
-    for container in &mut all {
-        for key in ["runAsNonRoot", "runAsUser"] {
-            if container["securityContext"][key].is_null() {
-                container["securityContext"][key] = pod["securityContext"][key].clone();
-            }
-        }
-    }
-    all
+    [list(pod, "/containers"), list(pod, "/initContainers")].concat()
 }
 
 impl Row {
@@ -245,13 +168,7 @@ impl Row {
         let (old, new) = ((self.measure)(old), (self.measure)(new));
         let words =
             Some(if new == 0 { self.removed } else { self.weakened }).filter(|it| new < old && !it.is_empty())?;
-        Some(match self.prevents {
-            Some(prevents) => Note::about_protection(who, format!("{words}{place}"), prevents),
-            None => {
-                let text = format!("{words}{place}; whether its program works with that is not simulated");
-                Note::about_unsimulated(who, text)
-            }
-        })
+        Some(Note::about_protection(who, format!("{words}{place}"), self.prevents))
     }
 }
 
