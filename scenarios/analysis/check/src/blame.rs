@@ -256,7 +256,7 @@ impl<'a> Blame<'a> {
         }
 
         let fork = fork.with_seed(entry.run.map_or(fork.seed, |(_, seed)| seed));
-        if entry.run.is_some_and(|(rank, _)| self.survey.at(rank).is_crowded) {
+        if entry.is_crowded {
             let (finding, kind) = entry.worst.as_ref().expect("the entry was judged");
             let workloads = finding.peers.iter().chain([&entry.who]).cloned().collect();
             let scope = Scope { kinds: vec![*kind], ..Scope::default() };

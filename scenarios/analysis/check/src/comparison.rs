@@ -48,6 +48,9 @@ pub struct Comparison {
     pub added: Vec<Difference>,
     /// What would be worse if the team did not accept it.
     pub accepted: Vec<Difference>,
+    /// Workloads whose pods all get ready only after the change.
+    #[serde(skip)]
+    pub(crate) repaired: BTreeSet<Subject>,
     /// New findings that replace a greater harm.
     pub traded: Vec<Trade>,
     /// New findings that the base shows with another seed.
@@ -135,6 +138,8 @@ impl Comparison {
         let new_names = old_names.iter().map(|(new, old)| (*old, *new)).collect();
         let mut old = Repeats::new(before);
         let mut new = Repeats::new(after);
+        let is_repaired = |who: &&Subject| before.has_pods(who) && !before.is_whole(who) && after.is_whole(who);
+        self.repaired = after.workloads.iter().filter(is_repaired).cloned().collect();
         self.add_harms(&mut old, &mut new, &old_names, counts_added)?;
         self.add_improvements(&mut old, &mut new, &new_names)?;
 
@@ -216,6 +221,10 @@ impl Comparison {
             }
         }
         Ok(())
+    }
+
+    pub(crate) fn helps(&self) -> bool {
+        !self.better.is_empty() || !self.traded.is_empty() || !self.repaired.is_empty()
     }
 
     /// The same harm under another name is no trade.

@@ -58,6 +58,9 @@ pub struct Entry {
     /// The rank of its worst failure in the survey, and the seed.
     #[serde(skip)]
     pub run: Option<(usize, u64)>,
+    /// Whether that failure was in the least favourable placement.
+    #[serde(skip)]
+    pub(crate) is_crowded: bool,
     /// Its worst finding, and the kind of failure that has it.
     #[serde(skip)]
     pub(crate) worst: Option<(Finding, Kind)>,
@@ -113,7 +116,8 @@ pub(crate) fn of(survey: &Survey, change: Option<&Comparison>, coverage: &Covera
         let audience = audiences.get(&worst.worst.who).cloned().unwrap_or_default();
         let entry = Entry::of_finding(worst, places);
         let worst = Some((worst.worst.clone(), survey.at(rank).failure.kind));
-        entries.push(Entry { status, kinds, run, audience, worst, ..entry });
+        let is_crowded = survey.at(rank).is_crowded;
+        entries.push(Entry { status, kinds, run, is_crowded, audience, worst, ..entry });
     }
     entries.shared_sort_by_key(Entry::rank_by_notice);
 
@@ -198,7 +202,7 @@ impl Entry {
 
     /// Whether only the trials show it that assume the worst: all nodes drain at once, or all pods share one.
     fn needs_bad_luck(&self) -> bool {
-        self.kinds.iter().all(|kind| matches!(kind, Kind::MassDrain | Kind::Crowding))
+        self.is_crowded || self.kinds.iter().all(|kind| matches!(kind, Kind::MassDrain | Kind::Crowding))
     }
 
     /// Lower for what comes first: what was not applied, as that explains the other findings; then the outages of what

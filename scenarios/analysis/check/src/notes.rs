@@ -1,5 +1,7 @@
 //! The notes on a change, each with its place and with the trials in which a lost protection has mattered.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 use verdict::{Finding, Note, NoteKind};
 
@@ -25,7 +27,11 @@ pub(crate) fn list(change: &Comparison, places: &Places) -> Vec<NoteEntry> {
         let at_once = || change.own_harm().any(|one| is_due(&one.worst)).then(|| "the change".to_owned());
         NoteEntry { note: note.clone(), place: places.of(&note.who, &[]), mattered_in: later.or_else(at_once) }
     };
-    change.verdict.notes.iter().map(describe).collect()
+    // A trade says what the lost protection has cost.
+    let traded = BTreeSet::from_iter(change.traded.iter().map(|one| (&one.who, one.after.worst.name)));
+    let is_traded = |note: &Note| note.prevents.iter().any(|name| traded.contains(&(&note.who, *name)));
+    let entries = change.verdict.notes.iter().map(describe);
+    entries.filter(|entry| entry.mattered_in.is_some() || !is_traded(&entry.note)).collect()
 }
 
 impl NoteEntry {

@@ -106,13 +106,17 @@ impl<'a> Side<'a> {
         self.images.contains_key(who)
     }
 
+    pub fn is_whole(&self, who: &Subject) -> bool {
+        self.with_ready_pods.contains(who) && self.complete.contains(who)
+    }
+
     /// Whether a workload lacks a finding only because it had no pods to lose, or the trial has left it out.
     pub fn was_untried(&self, who: &Subject, kind: Kind) -> bool {
         self.workloads.contains(who)
             && match kind {
                 Kind::References => false,
                 _ if kind.is_failure() => !self.with_ready_pods.contains(who),
-                _ => !self.with_ready_pods.contains(who) || !self.complete.contains(who),
+                _ => !self.is_whole(who),
             }
     }
 

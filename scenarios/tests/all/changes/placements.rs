@@ -21,8 +21,7 @@ fn ask(application: &Objects, row: &Value, code: i32) -> String {
 
     let options = row["options"].as_str().unwrap_or("");
     let outcome = folder.run(&format!("check new --base old --fail-on degraded --no-remedies {options}")).ends(code);
-    let answer = outcome.stdout.split("\nAssumed:").next().unwrap();
-    format!("=== {}\n{answer}", row["name"].as_str().unwrap())
+    format!("=== {}\n{}", row["name"].as_str().unwrap(), outcome.stdout)
 }
 
 #[test]

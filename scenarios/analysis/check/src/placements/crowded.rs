@@ -60,10 +60,10 @@ pub(crate) fn try_failures(
 
 fn describe_failure(kind: Kind) -> &'static str {
     match kind {
-        Kind::Zone => "lose a zone, with the pods as close together as their rules allow",
-        Kind::Node => "lose a node, with the pods as close together as their rules allow",
-        Kind::Drain => "drain a node, with the pods as close together as their rules allow",
-        _ => "upgrade a node, with the pods as close together as their rules allow",
+        Kind::Zone => "lose a crowded zone",
+        Kind::Node => "lose a crowded node",
+        Kind::Drain => "drain a crowded node",
+        _ => "upgrade a crowded node",
     }
 }
 

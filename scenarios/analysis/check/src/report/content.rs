@@ -15,7 +15,7 @@ use crate::review::Review;
 const ROWS: usize = 6;
 /// The same for findings and causes, which take many lines each.
 const ITEMS: usize = 4;
-const WEAK_POINTS: &str = "Weak points of added workloads, which do not fail this check";
+const WEAK_POINTS: &str = "Weak points of added or repaired workloads, which do not fail this check";
 
 /// The SVGs of one check. They are empty unless the medium is a page.
 #[derive(Default)]
@@ -144,8 +144,10 @@ fn list_differences(check: &Check, is_brief: bool) -> Vec<Section> {
     } else {
         add(WEAK_POINTS, Urgency::Caveat, ITEMS, Content::Items(items::list_findings(check, Status::Added, 0)));
     }
+    let trades = change.traded.iter().map(items::describe_trade).collect();
+    add("A smaller harm in place of a greater one", Urgency::Answer, ITEMS, Content::Items(trades));
     let urgency = if is_brief { Urgency::Answer } else { Urgency::Caveat };
-    add("Better", urgency, ITEMS, Content::Items(change.better.iter().map(items::improvement).collect()));
+    add("Better", urgency, ITEMS, Content::Items(items::list_improvements(change)));
     sections
 }
 

@@ -62,7 +62,8 @@ impl<'a> Worst<'a> {
 }
 
 fn is_worse(finding: &Finding, other: &Finding) -> bool {
-    let rank = |one: &Finding| (one.accepted.is_none(), one.level);
+    let rank =
+        |one: &Finding| (one.accepted.is_none(), one.effect == Effect::Down || one.level == Level::Outage, one.level);
     let count_lost = |one: &Finding| {
         let (percent, seconds) = one.requests.as_ref().map_or((0, 0.0), |requests| requests.of_all_causes);
         f64::from(percent) * seconds
@@ -158,7 +159,7 @@ pub(super) fn describe_lost_requests(entry: &Entry) -> Option<String> {
         true => "and do not recover".to_owned(),
         false => format!("for {}", describe_duration(finding.seconds)),
     };
-    Some(format!("{share} to {}{callers} fail {time} {}", name_address(entry), name_occasion(*kind)))
+    Some(format!("{share} to {}{callers} fail {time} {}", name_address(entry), name_occasion(*kind, entry.is_crowded)))
 }
 
 /// The same for any finding.
@@ -167,13 +168,16 @@ pub(super) fn describe_harm(entry: &Entry, survey: &Survey) -> String {
         let ((finding, kind), (rank, _)) = entry.worst.as_ref().zip(entry.run)?;
         let own = survey.at(rank).findings().find(|one| one.worst == *finding)?;
         let is_constant = finding.level == Level::Degraded && *kind == Kind::References;
-        Some(if is_constant { what(own) } else { format!("{} {}", what(own), name_occasion(*kind)) })
+        Some(if is_constant { what(own) } else { format!("{} {}", what(own), name_occasion(*kind, entry.is_crowded)) })
     };
     describe_lost_requests(entry).or_else(of_pods).unwrap_or_else(|| entry.text.clone())
 }
 
-fn name_occasion(kind: Kind) -> &'static str {
+fn name_occasion(kind: Kind, is_crowded: bool) -> &'static str {
     match kind {
+        Kind::Zone if is_crowded => "if its pods land in one zone, and that zone is lost",
+        Kind::Node if is_crowded => "if its pods land on one node, and that node is lost",
+        Kind::Drain | Kind::Upgrade if is_crowded => "if its pods land on one node, and that node is drained",
         Kind::Zone => "when a zone is lost",
         Kind::Node => "when a node is lost",
         Kind::Drain => "when a node is drained",

@@ -30,7 +30,7 @@ pub(super) fn name_verdict(check: &Check) -> String {
         None => check.level.name().to_owned(),
         Some(change) if is_worse(change) => format!("worse: {}", check.level.name()),
         Some(change) if has_accepted_harm(change) => "accepted".to_owned(),
-        Some(change) => if change.better.is_empty() { "same" } else { "better" }.to_owned(),
+        Some(change) => if change.helps() { "better" } else { "same" }.to_owned(),
     }
 }
 
@@ -111,13 +111,18 @@ fn describe_passing(check: &Check, change: &Comparison) -> String {
         return "Same: the change alters nothing that is simulated".to_owned();
     }
 
-    let verdict = match change.better.is_empty() {
-        true => format!("Same: no workload fares worse or better in {}", name_tried_failures(check)),
-        false if check.survey.trials.iter().any(|one| one.failure.kind != Kind::Change) => {
-            format!("Better: {}", describe_effect(change))
-        }
+    let verdict = if !change.traded.is_empty() {
+        let who = names(BTreeSet::from_iter(change.traded.iter().map(|one| &one.who)));
+        format!("Better: the change trades a harm of {who} for a smaller one")
+    } else if !change.repaired.is_empty() {
+        format!("Better: with the change, all pods of {} get ready", names(&change.repaired))
+    } else if change.better.is_empty() {
+        format!("Same: no workload fares worse or better in {}", name_tried_failures(check))
+    } else if check.survey.trials.iter().any(|one| one.failure.kind != Kind::Change) {
+        format!("Better: {}", describe_effect(change))
+    } else {
         // `--only` has left out the trials, and perhaps failures.
-        false => format!("Better: {} in {}", describe_effect(change), name_tried_failures(check)),
+        format!("Better: {} in {}", describe_effect(change), name_tried_failures(check))
     };
     let has_note = |kind| check.notes.iter().any(|entry| entry.note.kind == kind);
     let limits = [

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use simulation::number::counted;
 use verdict::Level;
+use verdict::seeds::Recurring;
 use verdict::text::{names, what};
 
 use super::blocks::Item;
@@ -11,8 +12,8 @@ use super::harm::{Worst, describe_lost_requests};
 use super::{tables, words};
 use crate::causes::Cause;
 use crate::check::Check;
-use crate::comparison::Difference;
-use crate::entries::{Entry, Status};
+use crate::comparison::{Comparison, Difference, Trade};
+use crate::entries::{Entry, Status, what_and_why};
 use crate::plan::Kind;
 
 /// Each finding with this status: what breaks, the lines that have caused it, how it was before, and its remedy.
@@ -81,7 +82,26 @@ pub(super) fn list_weak_points(check: &Check) -> Vec<String> {
     by_workload.into_values().map(describe).collect()
 }
 
-pub(super) fn improvement(one: &Difference) -> Item {
+/// A trade is listed instead of its improvement, because it names the new harm too.
+pub(super) fn list_improvements(change: &Comparison) -> Vec<Item> {
+    let traded = BTreeSet::from_iter(change.traded.iter().map(|one| (&one.who, one.before.worst.name)));
+    let others = change.better.iter().filter(|one| !traded.contains(&(&one.who, one.finding.worst.name)));
+    others.map(describe_improvement).collect()
+}
+
+pub(super) fn describe_trade(one: &Trade) -> Item {
+    let describe =
+        |(side, found): (&str, &Recurring)| format!("{side}: {} [{}]", what_and_why(found), found.worst.name.as_str());
+    Item {
+        level: one.after.worst.level.name(),
+        title: format!("{}: {}", one.who, words::nouns(&one.kinds)),
+        lines: [("before", &one.before), ("after", &one.after)].map(describe).into(),
+        table: None,
+        fixes: Vec::new(),
+    }
+}
+
+fn describe_improvement(one: &Difference) -> Item {
     Item {
         level: level_name(one.after),
         title: format!("{}, was {}: {}", one.who, level_name(one.before), words::nouns(&one.kinds)),

@@ -7,7 +7,7 @@ use verdict::text::{names, what};
 use verdict::{Level, NoteKind};
 
 use super::headline::{describe_with_cause, lacks_evidence};
-use super::words::{self, capitalized, count_workloads, describe_effect, goes_wrong, is_of_failures, tally};
+use super::words::{self, capitalized, describe_effect, goes_wrong, is_of_failures, tally};
 use crate::check::Check;
 use crate::comparison::Comparison;
 use crate::entries::Status;
@@ -113,7 +113,8 @@ pub(super) fn describe_change(check: &Check, change: &Comparison) -> Vec<String>
     if !change.worse.is_empty() {
         sentences.push(format!("Once it is made, {}.", describe_effect(change)));
     }
-    if let count @ 1.. = count_workloads(&change.added) {
+    let added = change.added.iter().map(|one| &one.who).filter(|who| !change.repaired.contains(who));
+    if let count @ 1.. = BTreeSet::from_iter(added).len() {
         sentences.push(format!("It adds {} with weak points.", counted(count, "workload")));
     }
     // Without a difference, the counts show only where pods have landed.
@@ -133,7 +134,8 @@ fn describe_making(check: &Check, change: &Comparison) -> Option<String> {
     // Lasting harm that is accepted has a section of its own.
     let passing = change.verdict.accepted.iter().find(|one| !one.worst.until_end);
     let Some(worst) = change.verdict.findings.first().or(passing) else { return describe_safety(check, change) };
-    if !change.always_interrupted.contains(&worst.worst.who) || worst.worst.as_before {
+    let is_traded = change.traded.iter().any(|one| one.kinds.contains(&Kind::Change));
+    if is_traded || !change.always_interrupted.contains(&worst.worst.who) || worst.worst.as_before {
         return Some(format!("While the change is made, {}.", what(worst)));
     }
     let others = names(change.always_interrupted.iter().filter(|who| **who != worst.worst.who));
@@ -145,6 +147,7 @@ fn describe_making(check: &Check, change: &Comparison) -> Option<String> {
 fn describe_safety(check: &Check, change: &Comparison) -> Option<String> {
     // Beside any harm, the word "safe" would read as a second verdict.
     let has_harm = !change.worse.is_empty()
+        || !change.traded.is_empty()
         || !change.accepted.is_empty()
         || !change.verdict.accepted.is_empty()
         || check.notes.iter().any(|entry| entry.note.kind == NoteKind::Protection);

@@ -83,7 +83,7 @@ pub(super) fn describe_effect(change: &Comparison) -> String {
     }
 }
 
-pub(super) fn count_workloads(all: &[Difference]) -> usize {
+fn count_workloads(all: &[Difference]) -> usize {
     BTreeSet::from_iter(all.iter().map(|one| &one.who)).len()
 }
 

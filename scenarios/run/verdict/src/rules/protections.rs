@@ -12,14 +12,16 @@ use simulation::findings::Note;
 use wavetank_engine::objects::{Kind, Object, Pod, json};
 
 use super::FindingName::{
-    BelowBudget, DrainedTogether, MayShareNode, PodsEvictedTogether, PodsLostTogether, PodsReplacedTogether,
-    QuorumLost, ReadyBeforeBalancer, ReadyTooEarly, RolloutStuck, SingleReplica, StopsTooEarly, TooFewPods,
+    BelowBudget, DrainedTogether, MayShareNode, PodsEvictedTogether, PodsLostTogether, PodsNotReady,
+    PodsReplacedTogether, QuorumLost, ReadyBeforeBalancer, ReadyTooEarly, RolloutStuck, SingleReplica, StopsTooEarly,
+    TooFewPods,
 };
 use super::inventory::{Inventory, selector};
 use super::{FindingName, Subject};
 
-const OF_BUDGET: &[FindingName] = &[DrainedTogether, PodsEvictedTogether, QuorumLost, TooFewPods];
-const OF_SPREAD: &[FindingName] = &[MayShareNode, PodsLostTogether, QuorumLost, TooFewPods, BelowBudget];
+const OF_BUDGET: &[FindingName] = &[DrainedTogether, PodsEvictedTogether, SingleReplica, QuorumLost, TooFewPods];
+const OF_SPREAD: &[FindingName] =
+    &[MayShareNode, PodsLostTogether, PodsEvictedTogether, QuorumLost, TooFewPods, BelowBudget];
 const OF_SIZE: &[FindingName] = &[SingleReplica, PodsLostTogether, PodsEvictedTogether, QuorumLost, TooFewPods];
 const OF_STRATEGY: &[FindingName] = &[PodsReplacedTogether, SingleReplica, QuorumLost, TooFewPods];
 
@@ -68,7 +70,7 @@ const OF_WORKLOADS: [Row; 9] = [
     ),
     protection(["loses its priority class", ""], |it| count(it, "/template/spec/priorityClassName"), &[]),
     protection(["gets the strategy Recreate", ""], |it| (it["strategy"]["type"] != "Recreate").into(), OF_STRATEGY),
-    protection(["loses the strategy Recreate, and has a volume", ""], measure_handover, &[RolloutStuck]),
+    protection(["loses the strategy Recreate, and has a volume", ""], measure_handover, &[RolloutStuck, PodsNotReady]),
     protection(["", "gets a higher maxUnavailable for its rollouts"], measure_pace, OF_STRATEGY),
 ];
 
