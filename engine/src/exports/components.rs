@@ -584,8 +584,8 @@ pub mod autoscaler {
 
     pub mod karpenter {
         pub use autoscaler::karpenter::{
-            CAPACITY_TYPE, Cause, DELETED_BY_FORCE, DO_NOT_DISRUPT, InstanceType, Mark, Memory, NAME, NodePool,
-            Obstacle, POOL_LABELS, PoolError, Refusal, Settings,
+            CAPACITY_TYPE, Cause, DELETED_BY_FORCE, DISRUPTED, DO_NOT_DISRUPT, InstanceType, Mark, Memory, NAME,
+            NodePool, Obstacle, POOL_LABELS, PoolError, Refusal, Settings,
         };
     }
 }

@@ -95,17 +95,85 @@ fn the_project_adds_a_type_and_a_missing_pool_allows_only_the_saved_one() {
         folder.write("large.json", &make_deployment("report", 1, "100").to_string());
         ask(folder, "apply -f large.json")
     };
-    large(&set_up(1, vec![make_deployment("web", 1, "1")])).says("Blocked: ").says("without the NodePool of general");
+    large(&set_up(1, vec![make_deployment("web", 1, "1")]))
+        .says("Not judged: ")
+        .says("without the NodePool of general");
 
     let folder = set_up(1, vec![make_pool("general", json!({})), make_deployment("web", 1, "1")]);
     let mut newer = make_pool("general", json!({}));
     newer["spec"]["template"]["spec"]["requirements"][1]["values"] = json!(["m9z"]);
     large(&set_up(1, vec![newer])).says("wavetank knows no instance type that the NodePool general allows");
-    large(&folder).says("no instance type that its NodePools allow has room for it");
+    large(&folder).says("Not judged: ");
     let kind = "[[cluster.karpenter.types]]\nname = \"m6i.32xlarge\"\ncpu = 127\nmemory = \"470Gi\"\n\
         labels = { \"karpenter.k8s.aws/instance-family\" = \"m6i\" }\n";
     folder.write("wavetank.toml", kind);
     large(&folder).says("Safe: ").says("1 m6i.32xlarge");
+}
+
+#[test]
+fn a_pod_is_blocked_only_if_no_unknown_type_could_take_it() {
+    let of_aws = |label: &str, value: &str| require(&format!("karpenter.k8s.aws/instance-{label}"), &[value]);
+    for (requirement, limits, answer) in [
+        (of_aws("family", "m7a"), json!({"cpu": 6}), "Not judged: "),
+        (of_aws("family", "m6i"), json!({"cpu": 80}), "Not judged: "),
+        (of_aws("category", "g"), json!({"nvidia.com/gpu": 4}), "Not judged: "),
+        (of_aws("local-nvme", "474"), json!({"cpu": 6}), "Not judged: "),
+        (of_aws("family", "m6i"), json!({"cpu": 150}), "Blocked: "),
+        (of_aws("family", "m7a"), json!({"cpu": 500}), "Blocked: "),
+        (of_aws("category", "m"), json!({"nvidia.com/gpu": 4}), "Blocked: "),
+        (of_aws("cpu", "4"), json!({"cpu": 6}), "Blocked: "),
+        (of_aws("size", "xlarge"), json!({"cpu": 6}), "Blocked: "),
+        (require("node.kubernetes.io/instance-type", &["m6i.xlarge"]), json!({"cpu": 6}), "Blocked: "),
+    ] {
+        let mut pool = make_pool("general", json!({"limits": {"cpu": 200}}));
+        pool["spec"]["template"]["spec"]["requirements"][1] = requirement;
+        let mut large = make_deployment("large", 0, "1");
+        find_pod(&mut large)["containers"][0]["resources"] = json!({"limits": limits});
+        ask(&set_up(1, vec![pool, large, make_deployment("web", 1, "1")]), "scale large 1").says(answer);
+    }
+}
+
+#[test]
+fn the_upgrade_of_a_pool_of_unknown_types_is_not_judged() {
+    let mut pool = make_pool("general", json!({}));
+    pool["spec"]["template"]["spec"]["requirements"][1]["values"] = json!(["m7a"]);
+    ask(&set_up(1, vec![pool, make_deployment("web", 1, "1")]), "upgrade").says("Not judged: ");
+}
+
+#[test]
+fn a_cron_job_or_a_hook_that_needs_an_unknown_type_is_not_judged() {
+    let mut pod = find_pod(&mut make_deployment("report", 1, "80")).take();
+    pod["restartPolicy"] = "Never".into();
+    let job = json!({"template": {"spec": pod}});
+    let cron_job = json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "report"},
+        "spec": {"schedule": "0 12 * * *", "jobTemplate": {"spec": job}}});
+    let hook = json!({"apiVersion": "batch/v1", "kind": "Job", "spec": job,
+        "metadata": {"name": "report", "annotations": {"helm.sh/hook": "pre-install,pre-upgrade"}}});
+
+    let folder = set_up(1, vec![make_pool("general", json!({})), make_deployment("web", 1, "1")]);
+    for manifest in [cron_job, hook] {
+        folder.write("new.json", &manifest.to_string());
+        ask(&folder, "apply -f new.json").says("Not judged: ").says("wavetank knows no instance type");
+    }
+}
+
+#[test]
+fn the_answer_names_the_limit_to_raise_and_the_boot_time_of_the_project() {
+    let folder = set_up(1, vec![make_pool("general", json!({"limits": {"cpu": 4}})), make_deployment("web", 1, "3")]);
+    folder.write("wavetank.toml", "[cluster.karpenter]\nboot = \"3m\"\n");
+    let answer = folder.run("what-if --cluster all.json --seed 1 scale web 2");
+    assert!(!answer.stdout.contains("Remedy"), "{}", answer.stdout);
+    answer.says("raise `limits.cpu` of the NodePool general").says("the node joins after 3m");
+    folder.run("what-if --cluster all.json scale web 20001").ends(2).prints_error("the limit is 20000");
+}
+
+#[test]
+fn a_pod_that_tolerates_the_taint_is_down_from_the_end_of_its_machine() {
+    let mut web = make_deployment("web", 1, "3");
+    find_pod(&mut web)["tolerations"] = json!([{"key": "karpenter.sh/disrupted", "operator": "Exists"}]);
+    let answer = ask(&set_up(3, vec![make_pool("general", json!({})), web, make_deployment("api", 2, "3")]), "upgrade");
+    assert!(!answer.stdout.lines().next().unwrap().contains("no room"), "{}", answer.stdout);
+    answer.says("Outage: ").says("it tolerates the taint karpenter.sh/disrupted");
 }
 
 #[test]

@@ -563,3 +563,46 @@ fn the_defaults_of_a_deleted_limit_range_are_no_injection() {
     let steps = r#"kubectl("scale rs/web --replicas=4"); run_for("1m"); expect(ready.call().len() == 4, "all fit");"#;
     holds(&saved("limit-range", vec![set, old]), steps);
 }
+
+#[test]
+fn a_zone_that_only_a_node_pool_names_may_not_exist() {
+    let mut spec = plain();
+    spec["containers"][0]["resources"] = json!({"requests": {"cpu": "1500m"}});
+    let mut pool = object("karpenter.sh/v1", "NodePool", "far");
+    pool["spec"]["template"]["spec"] =
+        json!({"nodeClassRef": {"name": "main"}, "requirements": [{"key": ZONE, "operator": "In", "values": ["z"]}]});
+
+    for (subnets, answer) in
+        [(json!([]), "Not judged: "), (json!([{"zone": "a"}]), "Blocked: "), (json!([{"zone": "z"}]), "Safe: ")]
+    {
+        let mut class = object("karpenter.k8s.aws/v1", "EC2NodeClass", "main");
+        class["status"]["subnets"] = subnets;
+        let folder = saved("unknown-zone", vec![replica("web", spec.clone(), "10:00:01"), pool.clone(), class]);
+        folder.run("what-if --cluster dump --seed 1 --no-remedies scale rs/web 3").says(answer);
+    }
+}
+
+#[test]
+fn no_further_volume_follows_a_csi_volume_that_was_made_by_hand() {
+    let claim = json!({"accessModes": ["ReadWriteOnce"], "storageClassName": "disks",
+        "resources": {"requests": {"storage": "1Gi"}}});
+    let mut set = object("apps/v1", "StatefulSet", "db");
+    set["spec"] = json!({"replicas": 1, "selector": {"matchLabels": {"app": "db"}},
+        "template": {"metadata": {"labels": {"app": "db"}}, "spec": plain()},
+        "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": claim}]});
+    let mut spec = plain();
+    spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data-db-0"}}]);
+    let mut volume = object("v1", "PersistentVolume", "disk");
+    volume["metadata"]["namespace"] = Value::Null;
+    volume["status"]["phase"] = "Bound".into();
+    volume["spec"] = json!({"accessModes": ["ReadWriteOnce"], "storageClassName": "disks",
+        "capacity": {"storage": "1Gi"}, "csi": {"driver": "ebs.csi.aws.com", "volumeHandle": "vol-1"},
+        "claimRef": {"namespace": "default", "name": "data-db-0"}});
+
+    let provisioned = json!({"pv.kubernetes.io/provisioned-by": "ebs.csi.aws.com"});
+    for (annotations, code) in [(json!({}), 1), (provisioned, 0)] {
+        volume["metadata"]["annotations"] = annotations;
+        let folder = saved("hand-made", vec![pod("db-0", &set, spec.clone(), "10:00:01"), set.clone(), volume.clone()]);
+        folder.run("what-if --cluster dump --seed 1 --no-remedies --fail-on blocked scale sts/db 2").ends(code);
+    }
+}

@@ -3,13 +3,12 @@
 //! Models: karpenter v1.14.1 pkg/controllers/disruption/{helpers,types}.go, pkg/controllers/state/statenode.go,
 //! pkg/controllers/nodeclaim/disruption/consolidation.go, pkg/utils/{pdb/pdb,pod/scheduling}.go.
 
-use std::collections::BTreeMap;
-
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kernel::{Duration, Instant, hash_words};
 use objects::pod_terms::Taint;
 use objects::pod_terms::tolerations::tolerated;
-use objects::{Kind, Name, Node, Pod, Resource};
+use objects::{Kind, Node, Pod, Resource};
+use protocol::label_index::SelectorIndex;
 
 use super::memory::{Memory, Obstacle};
 use super::pool::Cause;
@@ -32,8 +31,9 @@ pub(super) struct Review<'a> {
     settings: &'a Settings,
     caches: Caches<'a>,
     now: Instant,
-    /// By namespace.
-    budgets: BTreeMap<&'a Name, Vec<&'a Resource<PodDisruptionBudget>>>,
+    budgets: Vec<&'a Resource<PodDisruptionBudget>>,
+    /// The positions of the budgets.
+    selectors: SelectorIndex<usize>,
     /// By pool: the number of its nodes, and of those that are leaving or not ready.
     sizes: Vec<(usize, usize)>,
 }
@@ -66,11 +66,11 @@ pub(super) fn find_protection(pod: &Pod, wall: Instant) -> Option<Instant> {
 
 impl<'a> Review<'a> {
     pub fn new(settings: &'a Settings, caches: Caches<'a>, memory: &Memory, now: Instant) -> Self {
-        let mut budgets = BTreeMap::<_, Vec<_>>::new();
-        for budget in caches.objects(Kind::PodDisruptionBudget).filter_map(|it| it.as_resource::<PodDisruptionBudget>())
-        {
-            budgets.entry(&budget.meta.namespace).or_default().push(budget);
-        }
+        let budgets =
+            caches.objects(Kind::PodDisruptionBudget).filter_map(|it| it.as_resource::<PodDisruptionBudget>());
+        let budgets = Vec::from_iter(budgets);
+        let selectors = budgets.iter().enumerate().map(|(place, it)| (place, &it.meta.namespace, &it.compiled.0));
+        let selectors = SelectorIndex::of(selectors);
         let mut sizes = vec![(0, 0); settings.pools.len()];
         for node in caches.nodes().filter(|node| !memory.booting.contains_key(&*node.meta.name)) {
             if let Some(pool) = settings.find_pool(&node.meta.labels) {
@@ -78,7 +78,7 @@ impl<'a> Review<'a> {
                 sizes[pool].1 += usize::from(!node.ready() || is_leaving(node, memory));
             }
         }
-        Review { settings, caches, now, budgets, sizes }
+        Review { settings, caches, now, budgets, selectors, sizes }
     }
 
     /// How many more nodes of a pool may be given up now. It is at least one.
@@ -149,8 +149,11 @@ impl<'a> Review<'a> {
             return Err(Obstacle::AnnotatedPod { pod: name(), until });
         }
 
-        let all =
-            self.budgets.get(&pod.meta.namespace).into_iter().flatten().filter(|_| pod.active() && is_drained(pod));
+        if !pod.active() || !is_drained(pod) {
+            return Ok(());
+        }
+        let places = self.selectors.candidates(&pod.meta.namespace, &pod.meta.labels);
+        let all = places.into_iter().map(|place| self.budgets[*place]);
         let mut own = all.filter(|budget| budget.compiled.0.matches(&pod.meta.labels));
         let Some(budget) = own.next() else { return Ok(()) };
         if own.next().is_some() {

@@ -31,12 +31,12 @@ pub(super) struct Choice<'a> {
     pub review: &'a Review<'a>,
     pub market: &'a Market<'a>,
     /// The cluster with the waiting pods.
-    pub plan: &'a Plan,
+    pub plan: &'a mut Plan,
 }
 
 impl<'a> Choice<'a> {
     /// Notes in `kept` why the candidates that were tried alone have to stay.
-    pub fn choose(&self, all: &'a [Candidate<'a>], kept: &mut BTreeMap<String, Obstacle>) -> Option<Command<'a>> {
+    pub fn choose(&mut self, all: &'a [Candidate<'a>], kept: &mut BTreeMap<String, Obstacle>) -> Option<Command<'a>> {
         let select = |cause: Cause| Vec::from_iter(all.iter().filter(|candidate| candidate.cause == cause));
         let empty = self.fit_budgets(&select(Cause::Empty));
         if !empty.is_empty() {
@@ -51,13 +51,16 @@ impl<'a> Choice<'a> {
         let mut underused = select(Cause::Underutilized);
         underused.shared_sort_by_key(|one| std::cmp::Reverse(one.price / (1 + one.pods.len() as u64)));
 
-        let mut try_each = |candidates: &[&'a Candidate<'a>]| {
-            candidates.iter().find_map(|&one| {
-                let tried = if one.cause == Cause::Drifted { self.replace(&[one]) } else { self.consolidate_one(one) };
-                tried.map_err(|obstacle| kept.insert(one.node.meta.name.to_string(), obstacle)).ok()
-            })
-        };
-        try_each(&drifted).or_else(|| self.consolidate_several(&underused)).or_else(|| try_each(&underused))
+        self.try_each(&drifted, kept)
+            .or_else(|| self.consolidate_several(&underused))
+            .or_else(|| self.try_each(&underused, kept))
+    }
+
+    fn try_each(&mut self, all: &[&'a Candidate<'a>], kept: &mut BTreeMap<String, Obstacle>) -> Option<Command<'a>> {
+        all.iter().find_map(|&one| {
+            let tried = if one.cause == Cause::Drifted { self.replace(&[one]) } else { self.consolidate_one(one) };
+            tried.map_err(|obstacle| kept.insert(one.node.meta.name.to_string(), obstacle)).ok()
+        })
     }
 
     /// The first candidates of each pool, as many as its budget allows.
@@ -71,7 +74,7 @@ impl<'a> Choice<'a> {
     }
 
     /// Searches for the longest beginning of the list that can be consolidated, of at least two nodes.
-    fn consolidate_several(&self, candidates: &[&'a Candidate<'a>]) -> Option<Command<'a>> {
+    fn consolidate_several(&mut self, candidates: &[&'a Candidate<'a>]) -> Option<Command<'a>> {
         let candidates = self.fit_budgets(candidates);
         let (mut least, mut most, mut best) = (2, candidates.len().min(MAX_AT_ONCE), None);
         while least <= most {
@@ -94,14 +97,14 @@ impl<'a> Choice<'a> {
         })
     }
 
-    fn consolidate_one(&self, candidate: &'a Candidate<'a>) -> Result<Command<'a>, Obstacle> {
+    fn consolidate_one(&mut self, candidate: &'a Candidate<'a>) -> Result<Command<'a>, Obstacle> {
         self.consolidate(&[candidate]).map_err(|obstacle| {
             // Few expect that a mere preference keeps a node, so the answer says so.
             let choosy = candidate.pods.iter().find(|pod| harden(&PodInfo::of(pod)).is_some());
             let fits_without = |_: &&&Pod| {
-                let mut plan = self.market.remove_nodes(self.plan, &[candidate.node]);
-                self.market.place_pods(&mut plan, &candidate.pods, Preferences::Ignored);
-                plan.claims.is_empty() && plan.refused.is_empty()
+                let attempt =
+                    self.market.try_without(self.plan, &[candidate.node], &candidate.pods, Preferences::Ignored);
+                attempt.claims.is_empty() && attempt.refused.is_none()
             };
             let to_obstacle =
                 |pod: &&Pod| Obstacle::Preference { pod: format!("{}/{}", pod.meta.namespace, pod.meta.name) };
@@ -110,7 +113,7 @@ impl<'a> Choice<'a> {
     }
 
     /// Gives the nodes up if their pods fit on the others, with at most one new node that is cheaper.
-    fn consolidate(&self, candidates: &[&'a Candidate<'a>]) -> Result<Command<'a>, Obstacle> {
+    fn consolidate(&mut self, candidates: &[&'a Candidate<'a>]) -> Result<Command<'a>, Obstacle> {
         let command = self.replace(candidates)?;
         let offer = match &command.replacements[..] {
             [] => return Ok(command),
@@ -127,19 +130,16 @@ impl<'a> Choice<'a> {
     }
 
     /// Gives the nodes up if all their pods find a place, on any number of new nodes.
-    fn replace(&self, candidates: &[&'a Candidate<'a>]) -> Result<Command<'a>, Obstacle> {
-        let mut plan = self.market.remove_nodes(self.plan, &Vec::from_iter(candidates.iter().map(|one| one.node)));
-        self.market.place_pods(
-            &mut plan,
-            &Vec::from_iter(candidates.iter().flat_map(|one| one.pods.iter().copied())),
-            Preferences::Respected,
-        );
-        if let Some((pod, refusal)) = plan.refused.into_iter().next() {
+    fn replace(&mut self, candidates: &[&'a Candidate<'a>]) -> Result<Command<'a>, Obstacle> {
+        let nodes = Vec::from_iter(candidates.iter().map(|one| one.node));
+        let pods = Vec::from_iter(candidates.iter().flat_map(|one| one.pods.iter().copied()));
+        let attempt = self.market.try_without(self.plan, &nodes, &pods, Preferences::Respected);
+        if let Some((pod, refusal)) = attempt.refused {
             return Err(Obstacle::NoNode { pod: format!("{}/{}", pod.namespace, pod.name), refusal });
         }
-        if plan.nominated.iter().any(|node| self.market.is_booting(node)) {
+        if attempt.needs_booting_node {
             return Err(Obstacle::Unsettled);
         }
-        Ok(Command { candidates: candidates.to_vec(), replacements: plan.claims })
+        Ok(Command { candidates: candidates.to_vec(), replacements: attempt.claims })
     }
 }

@@ -80,6 +80,7 @@ pub(super) enum Step {
 #[non_exhaustive]
 pub enum Refusal {
     NoPool,
+    /// A type that wavetank does not know may take the pod.
     NoType {
         pool: String,
     },
@@ -89,6 +90,10 @@ pub enum Refusal {
     Limit {
         pool: String,
         resource: String,
+    },
+    /// The pool may take the pod, if one of its zones exists.
+    UnknownZone {
+        pool: String,
     },
 }
 
@@ -205,7 +210,10 @@ impl fmt::Display for Refusal {
             Refusal::NoPool => {
                 f.write_str("no NodePool has the labels that it selects and only taints that it tolerates")
             }
-            Refusal::NoType { pool } => write!(f, "wavetank knows no instance type that the NodePool {pool} allows"),
+            Refusal::NoType { pool } => {
+                write!(f, "wavetank knows no instance type that the NodePool {pool} allows and that suits it")
+            }
+            Refusal::UnknownZone { pool } => write!(f, "nothing shows that a zone of the NodePool {pool} exists"),
             Refusal::TooLarge => f.write_str("no instance type that its NodePools allow has room for it"),
             Refusal::Constraint(reason) => write!(f, "it could not run on a new node either: {reason}"),
             Refusal::Limit { pool, resource } => {

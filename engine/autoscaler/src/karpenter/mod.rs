@@ -5,7 +5,8 @@
 //! chooses nodes to give up (`disruption`) among those that nothing keeps (`candidates`). The key of such a node then
 //! taints, drains and deletes it (`termination`). All state is in `memory`.
 //!
-//! NodePools (`pool`) and instance types (`types`) are settings, and `offers` combines them.
+//! NodePools (`pool`) and instance types (`types`) are settings, and `offers` combines them. If no offer takes a
+//! pod, `unknown_types` tells whether that may be due to the table of types.
 //!
 //! Models: karpenter v1.14.1 pkg/controllers/{provisioning,disruption,node/termination}.
 //! Left out, in the limits as "has no NodeClaims": NodeClaims, node classes, and NodePools that change during a run.
@@ -21,6 +22,7 @@ mod preferences;
 mod scan;
 mod termination;
 mod types;
+mod unknown_types;
 
 pub use memory::{Memory, Obstacle, Refusal};
 pub use pool::{Cause, NodePool, PoolError};
@@ -46,7 +48,8 @@ pub const DO_NOT_DISRUPT: &str = "karpenter.sh/do-not-disrupt";
 /// The reason of the event about a pod that is deleted because its node is out of time.
 pub const DELETED_BY_FORCE: &str = "Disrupted";
 /// The taint of a node that is given up.
-const DISRUPTED: &str = "karpenter.sh/disrupted";
+#[doc(hidden)]
+pub const DISRUPTED: &str = "karpenter.sh/disrupted";
 /// Nodes that are worked on at the same time.
 const WORKERS: usize = 100;
 
@@ -85,6 +88,9 @@ pub struct Settings {
     pub types: Vec<InstanceType>,
     /// Those in which the cluster has nodes at its start.
     pub zones: BTreeSet<Name>,
+    /// Whether `zones` are those of a real cluster, so that a pool with none of them may name a wrong one.
+    #[doc(hidden)]
+    pub has_real_zones: bool,
     /// The labels that have the zone as their value. Storage drivers add their own.
     pub zone_keys: BTreeSet<Name>,
     /// The labels of every new node, such as its region.
@@ -104,6 +110,7 @@ impl Settings {
             pools,
             types,
             zones: BTreeSet::new(),
+            has_real_zones: false,
             zone_keys: BTreeSet::new(),
             labels: Labels::new(),
             consolidates: true,

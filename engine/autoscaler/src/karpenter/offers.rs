@@ -57,18 +57,8 @@ impl Load {
 impl Offer {
     /// The position of `pool` and of `kind` is that in the settings.
     pub fn new(settings: &Settings, (pool, kind): (usize, usize), labels: Labels, daemons: &[Arc<PodInfo>]) -> Self {
-        let (taints, own) = (&settings.pools[pool].taints, &settings.types[kind]);
-        let terms = NodeTerms {
-            labels: Arc::new(labels),
-            taints: taints
-                .iter()
-                .filter_map(|(key, value, effect)| Taint::new(key.clone(), value.clone(), effect))
-                .collect(),
-            unschedulable: false,
-            allocatable: own.allocatable.clone(),
-            pods: own.machine.pods.into(),
-            images: Arc::new([]),
-        };
+        let own = &settings.types[kind];
+        let terms = settings.pools[pool].describe_node(labels, own.allocatable.clone(), own.machine.pods.into());
         let daemons = Vec::from_iter(daemons.iter().filter(|daemon| admits(&terms, daemon.terms())).cloned());
         Offer {
             pool,
@@ -105,12 +95,15 @@ pub(super) fn list_daemons(caches: Caches<'_>) -> Vec<Arc<PodInfo>> {
 }
 
 /// In the order in which they are tried: by the weight of the pool, then by price. `draw` decides between zones.
-pub(super) fn list_offers(settings: &Settings, caches: Caches<'_>, daemons: &[Arc<PodInfo>], draw: u64) -> Vec<Offer> {
-    let choices = Choices::of(settings, caches);
+pub(super) fn list_offers(settings: &Settings, choices: &Choices, daemons: &[Arc<PodInfo>], draw: u64) -> Vec<Offer> {
     let (mut offers, mut variant) = (Vec::new(), 0);
     for (place, pool) in settings.pools.iter().enumerate() {
         let types = pool.list_types(&settings.types);
-        for common in choices.list_variants(pool, settings) {
+        let variants = choices.list_variants(pool, settings);
+        if choices.doubts_zones(&variants, settings) {
+            continue;
+        }
+        for common in variants {
             variant += 1;
             for &kind in &types {
                 let labels = settings.types[kind].machine.labels.iter().cloned().chain(common.clone()).collect();
@@ -128,13 +121,26 @@ pub(super) fn list_offers(settings: &Settings, caches: Caches<'_>, daemons: &[Ar
 }
 
 impl NodePool {
+    pub(super) fn describe_node(&self, labels: Labels, allocatable: Resources, pods: i64) -> NodeTerms {
+        let taints =
+            self.taints.iter().filter_map(|(key, value, effect)| Taint::new(key.clone(), value.clone(), effect));
+        NodeTerms {
+            labels: Arc::new(labels),
+            taints: taints.collect(),
+            unschedulable: false,
+            allocatable,
+            pods,
+            images: Arc::new([]),
+        }
+    }
+
     /// The positions of the types that it allows.
     pub fn list_types(&self, all: &[InstanceType]) -> Vec<usize> {
+        let own = Vec::from_iter(self.requirements.iter().filter(|rule| self.is_about_type(rule.key(), all)));
         let allows = |kind: &InstanceType| {
             let labels: Labels = kind.machine.labels.iter().cloned().collect();
-            let mut own = self.requirements.iter().filter(|rule| self.is_about_type(rule.key(), all));
             self.only_types.as_ref().is_none_or(|names| names.contains(&kind.name))
-                && own.all(|rule| rule.matches(&labels))
+                && own.iter().all(|rule| rule.matches(&labels))
                 && self.labels.iter().all(|(key, value)| labels.get(key).is_none_or(|own| own == value))
         };
         (0..all.len()).filter(|place| self.can_have(&all[*place]) && allows(&all[*place])).collect()
@@ -144,21 +150,25 @@ impl NodePool {
     pub fn list_unknown_labels<'a>(&'a self, all: &'a [InstanceType]) -> impl Iterator<Item = &'a str> {
         let keys =
             self.requirements.iter().filter(|rule| rule.operator() != Operator::DoesNotExist).map(|rule| &**rule.key());
-        keys.filter(|key| InstanceType::is_own_label(key) && !self.is_about_type(key, all))
+        keys.filter(|key| InstanceType::is_own_label(key) && !self.has_type_with(key, all))
     }
 
     fn can_have(&self, kind: &InstanceType) -> bool {
         self.is_on_aws || !kind.is_bundled
     }
 
-    /// A label that no type has is one that Karpenter is free to choose.
+    /// Karpenter is free to choose any other label.
     fn is_about_type(&self, key: &str, all: &[InstanceType]) -> bool {
+        InstanceType::is_own_label(key) || self.has_type_with(key, all)
+    }
+
+    fn has_type_with(&self, key: &str, all: &[InstanceType]) -> bool {
         all.iter().any(|kind| self.can_have(kind) && kind.machine.labels.iter().any(|(own, _)| **own == *key))
     }
 }
 
 /// What the cluster shows about the values that labels can have.
-struct Choices {
+pub(super) struct Choices {
     zones: BTreeSet<Name>,
     /// Zones without a ready node, while another has some. A cloud refuses new machines there.
     lost_zones: BTreeSet<Name>,
@@ -168,7 +178,7 @@ struct Choices {
 }
 
 impl Choices {
-    fn of(settings: &Settings, caches: Caches<'_>) -> Self {
+    pub fn of(settings: &Settings, caches: Caches<'_>) -> Self {
         let (mut zones, mut zone_keys) = (settings.zones.clone(), settings.zone_keys.clone());
         for volume in caches.objects(Kind::PersistentVolume).filter_map(|it| it.as_resource::<PersistentVolume>()) {
             let required = volume.api.spec.as_ref().and_then(|spec| spec.node_affinity.as_ref()?.required.as_ref());
@@ -193,8 +203,14 @@ impl Choices {
         Choices { zones, lost_zones, zone_keys, selected }
     }
 
+    /// Whether a pool with these variants has only zones of which the cluster shows no trace.
+    pub fn doubts_zones(&self, variants: &[Labels], settings: &Settings) -> bool {
+        let is_unknown = |labels: &Labels| labels.get(ZONE).is_some_and(|zone| !self.zones.contains(zone));
+        settings.has_real_zones && !self.zones.is_empty() && variants.iter().all(is_unknown)
+    }
+
     /// The labels that a node of the pool can have, apart from those of its type.
-    fn list_variants(&self, pool: &NodePool, settings: &Settings) -> Vec<Labels> {
+    pub fn list_variants(&self, pool: &NodePool, settings: &Settings) -> Vec<Labels> {
         let mut common = settings.labels.clone();
         common.extend(pool.labels.clone());
         common.insert(POOL_LABELS[0].into(), pool.name.clone());

@@ -10,9 +10,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kernel::sort::SharedSort;
-use objects::labels::HOSTNAME;
+use objects::labels::{HOSTNAME, Labels};
 use objects::pod_terms::Resources;
-use objects::{Key, Name, Node, Pod};
+use objects::{Key, Name, Node, Pod, Uid};
 use scheduler::cache::node_info::NodeTerms;
 use scheduler::cache::pod_info::PodInfo;
 use scheduler::fitting::Fitting;
@@ -20,22 +20,21 @@ use scheduler::fitting::Fitting;
 use super::Settings;
 use super::candidates::is_leaving;
 use super::memory::{Memory, Refusal};
-use super::offers::{Load, Offer, list_daemons, list_offers};
+use super::offers::{Choices, Load, Offer, list_daemons, list_offers};
+use super::pool::NodePool;
 use super::preferences::{Preferences, harden};
 use super::types::read_capacity;
+use super::unknown_types::imagine_types;
 use crate::caches::Caches;
 
 /// The offers, and the cluster once the nodes that are leaving have gone and those that boot have joined.
 pub(super) struct Market<'a> {
     settings: &'a Settings,
-    caches: Caches<'a>,
     pub offers: Vec<Offer>,
     booting: BTreeSet<Name>,
-    /// One that allows none of the known types.
-    typeless_pool: Option<&'a Name>,
+    choices: Choices,
 }
 
-#[derive(Clone)]
 pub(super) struct Plan {
     cluster: Fitting,
     /// By pool, and by the position of the limit.
@@ -56,16 +55,46 @@ pub(super) struct Claim {
     load: Load,
 }
 
+/// What becomes of the pods of nodes that are given up.
+pub(super) struct Attempt {
+    pub claims: Vec<Claim>,
+    /// The first pod without a place.
+    pub refused: Option<(Key, Refusal)>,
+    pub needs_booting_node: bool,
+}
+
+impl Plan {
+    /// Whether a pod could run on a new node with these labels, if that were large enough.
+    fn would_take(&mut self, pool: &NodePool, mut labels: Labels, pod: &PodInfo) -> bool {
+        let name = Name::from("imagined/0");
+        labels.insert(HOSTNAME.into(), name.clone());
+        self.cluster.cache.set_node(&name, pool.describe_node(labels, pod.terms().requests.effective.clone(), 1));
+        let obstacles = self.cluster.obstacles(pod, &name);
+        self.cluster.cache.remove_node(&name);
+        obstacles.is_empty()
+    }
+
+    /// Returns the pods that it had.
+    fn remove_node(&mut self, name: &str) -> Vec<Arc<PodInfo>> {
+        let cache = &mut self.cluster.cache;
+        let index = cache.nodes().index(name).expect("the node is in the plan");
+        let pods = cache.nodes().get(index).pods().to_vec();
+        for pod in &pods {
+            cache.remove_pod(name, pod.uid);
+        }
+        cache.remove_node(name);
+        pods
+    }
+}
+
 impl<'a> Market<'a> {
     /// Also returns the plan in which no pod is placed yet.
     pub fn open(settings: &'a Settings, caches: Caches<'a>, memory: &Memory) -> (Self, Plan) {
         let daemons = list_daemons(caches);
-        let offers = list_offers(settings, caches, &daemons, memory.ordered);
+        let choices = Choices::of(settings, caches);
+        let offers = list_offers(settings, &choices, &daemons, memory.ordered);
         let booting = memory.booting.keys().map(|name| Name::from(&**name)).collect();
-        let offering = BTreeSet::from_iter(offers.iter().map(|offer| offer.pool));
-        let idle = settings.pools.iter().enumerate().filter(|(place, _)| !offering.contains(place));
-        let typeless_pool = idle.map(|(_, pool)| pool).find(|pool| pool.list_types(&settings.types).is_empty());
-        let market = Market { settings, caches, offers, booting, typeless_pool: typeless_pool.map(|pool| &pool.name) };
+        let market = Market { settings, offers, booting, choices };
 
         let is_absent =
             |name: &str| market.booting.contains(name) || caches.node(name).is_some_and(|it| is_leaving(it, memory));
@@ -96,24 +125,43 @@ impl<'a> Market<'a> {
         (market, plan)
     }
 
-    pub fn is_booting(&self, node: &str) -> bool {
+    fn is_booting(&self, node: &str) -> bool {
         self.booting.contains(node)
     }
 
-    /// A copy of `plan` without these nodes and their pods, in which nothing is placed yet.
-    pub fn remove_nodes(&self, plan: &Plan, nodes: &[&Node]) -> Plan {
-        let mut plan = Plan { nominated: BTreeSet::new(), refused: Vec::new(), ..plan.clone() };
+    /// Where `pods` would go without these nodes. `plan` has no claims, and is restored afterwards: a copy for each
+    /// node would take quadratic time.
+    pub fn try_without(&self, plan: &mut Plan, nodes: &[&Node], pods: &[&Pod], preferences: Preferences) -> Attempt {
+        assert!(plan.claims.is_empty(), "no node is given up while another is planned");
+        let used = plan.used.clone();
+        plan.nominated.clear();
+        plan.refused.clear();
+        let mut removed = Vec::new();
         for node in nodes {
-            for pod in self.caches.pods_on(&node.meta.name) {
-                plan.cluster.cache.remove_pod(&node.meta.name, pod.meta().uid);
-            }
-            plan.cluster.cache.remove_node(&node.meta.name);
-            self.count_node(&mut plan, node, -1);
+            removed.push(plan.remove_node(&node.meta.name));
+            self.count_node(plan, node, -1);
         }
-        plan
+
+        for (node, pod) in self.place_pods(plan, pods, preferences) {
+            plan.cluster.cache.remove_pod(&node, pod);
+        }
+        let claims = std::mem::take(&mut plan.claims);
+        for claim in &claims {
+            plan.remove_node(&claim.name);
+        }
+        for (node, pods) in nodes.iter().zip(removed) {
+            plan.cluster.cache.set_node(&node.meta.name, NodeTerms::of(node));
+            for pod in pods {
+                plan.cluster.cache.add_pod(&node.meta.name, pod);
+            }
+        }
+        plan.used = used;
+        let needs_booting_node = plan.nominated.iter().any(|node| self.is_booting(node));
+        Attempt { claims, refused: plan.refused.first().cloned(), needs_booting_node }
     }
 
-    pub fn place_pods(&self, plan: &mut Plan, pods: &[&Pod], preferences: Preferences) {
+    /// Returns the pods that have found a place, each after its node.
+    pub fn place_pods(&self, plan: &mut Plan, pods: &[&Pod], preferences: Preferences) -> Vec<(Name, Uid)> {
         let mut pods = Vec::from_iter(pods.iter().map(|pod| PodInfo::of(pod)));
         // The first pod decides the zone of a node, so those that care come before the others.
         pods.shared_sort_by_key(|pod| {
@@ -122,6 +170,7 @@ impl<'a> Market<'a> {
             (is_free, Reverse(terms.requests.effective.cpu), Reverse(terms.requests.effective.memory))
         });
 
+        let mut placed = Vec::new();
         let mut last_refused: Option<(&Arc<PodInfo>, Refusal)> = None;
         for pod in &pods {
             // Replicas follow each other. If one has no place, the next has none either.
@@ -134,17 +183,21 @@ impl<'a> Market<'a> {
                     .map(|hard| self.find_node(plan, &hard))
                 {
                     Some(Ok(node)) => Ok(node),
-                    _ => self.find_node(plan, pod),
+                    _ => self.find_node(plan, pod).map_err(|refusal| self.find_gap(plan, pod).unwrap_or(refusal)),
                 },
             };
             match found {
-                Ok(node) => plan.cluster.cache.add_pod(&node, pod.clone()),
+                Ok(node) => {
+                    plan.cluster.cache.add_pod(&node, pod.clone());
+                    placed.push((node, pod.uid));
+                }
                 Err(refusal) => {
                     plan.refused.push((pod.key.clone(), refusal.clone()));
                     last_refused = Some((pod, refusal));
                 }
             }
         }
+        placed
     }
 
     /// Makes room for a pod in the plan, and leaves it to the caller to add the pod.
@@ -191,8 +244,7 @@ impl<'a> Market<'a> {
     fn add_claim(&self, plan: &mut Plan, pod: &PodInfo) -> Result<Name, Refusal> {
         let (name, load) = (Name::from(format!("planned/{}", plan.claims.len())), Load::default().with(pod));
         // The refusal that came closest says most.
-        let typeless = self.typeless_pool.map(|pool| Refusal::NoType { pool: pool.to_string() });
-        let mut refusal = typeless.unwrap_or(Refusal::NoPool);
+        let mut refusal = Refusal::NoPool;
         let mut tried = BTreeSet::new();
         for (place, offer) in self.offers.iter().enumerate().filter(|(_, offer)| offer.admits(pod)) {
             refusal = refusal.max(Refusal::TooLarge);
@@ -221,12 +273,52 @@ impl<'a> Market<'a> {
         Err(refusal)
     }
 
+    /// Why a pool has no offer for a pod, if a machine that wavetank does not know could take it.
+    fn find_gap(&self, plan: &mut Plan, pod: &PodInfo) -> Option<Refusal> {
+        let load = Load::default().with(pod);
+        let fitting = self.offers.iter().filter(|offer| offer.has_room(&load) && offer.admits(pod));
+        let offering = BTreeSet::from_iter(fitting.map(|offer| offer.pool));
+
+        let mut at_limit = None;
+        for (place, pool) in self.settings.pools.iter().enumerate().filter(|(place, _)| !offering.contains(place)) {
+            let variants = self.choices.list_variants(pool, self.settings);
+            let mut types = imagine_types(pool, pod.terms(), &self.settings.types);
+            let mut gap = Refusal::NoType { pool: pool.name.to_string() };
+            if self.choices.doubts_zones(&variants, self.settings) {
+                let known = pool.list_types(&self.settings.types).into_iter().map(|kind| &self.settings.types[kind]);
+                types.extend(known.map(|kind| kind.machine.labels.iter().cloned().collect()));
+                gap = Refusal::UnknownZone { pool: pool.name.to_string() };
+            }
+
+            let mut machines = types
+                .iter()
+                .flat_map(|own| variants.iter().map(|common| own.clone().into_iter().chain(common.clone())));
+            if machines.any(|labels| plan.would_take(pool, labels.collect(), pod)) {
+                at_limit = self.find_limit_of_pool(plan, place, &pod.terms().requests.effective, None);
+                if at_limit.is_none() {
+                    return Some(gap);
+                }
+            }
+        }
+        at_limit
+    }
+
     /// The limit that a machine of the offer would exceed, also if it takes the place of another.
     fn find_limit(&self, plan: &Plan, offer: &Offer, in_place_of: Option<&Offer>) -> Option<Refusal> {
-        let pool = &self.settings.pools[offer.pool];
-        let ((resource, _), _) = pool.limits.iter().zip(&plan.used[offer.pool]).find(|((resource, limit), used)| {
+        self.find_limit_of_pool(plan, offer.pool, &offer.template.capacity, in_place_of)
+    }
+
+    fn find_limit_of_pool(
+        &self,
+        plan: &Plan,
+        place: usize,
+        capacity: &Resources,
+        in_place_of: Option<&Offer>,
+    ) -> Option<Refusal> {
+        let pool = &self.settings.pools[place];
+        let ((resource, _), _) = pool.limits.iter().zip(&plan.used[place]).find(|((resource, limit), used)| {
             let freed = in_place_of.map_or(0, |old| measure(&old.template.capacity, resource));
-            used.saturating_add(measure(&offer.template.capacity, resource)) - freed > *limit
+            used.saturating_add(measure(capacity, resource)) - freed > *limit
         })?;
         Some(Refusal::Limit { pool: pool.name.to_string(), resource: resource.to_string() })
     }

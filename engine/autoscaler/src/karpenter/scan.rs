@@ -112,7 +112,7 @@ impl<'a> Scan<'a> {
             return false;
         }
 
-        let (market, plan) = &market.unwrap_or_else(|| Market::open(settings, caches, &self.memory));
+        let (market, plan) = &mut market.unwrap_or_else(|| Market::open(settings, caches, &self.memory));
         let command = Choice { settings, review: &review, market, plan }.choose(&candidates, &mut kept);
         self.note_kept(kept);
         command.inspect(|command| self.validate_or_begin(command, market, validating)).is_some()

@@ -38,32 +38,35 @@ const SIZES: [(&str, u64, u32); 7] = [
     ("12xlarge", 48, 234),
     ("16xlarge", 64, 737),
 ];
-/// Name, maker of the CPU, GiB for each CPU, CPUs of the largest size, price of `large`. [1/1,000,000 $ an hour]
-const FAMILIES: [(&str, &str, u64, u64, u64); 24] = [
-    ("c5", "intel", 2, 16, 85_000),
-    ("c5a", "amd", 2, 64, 77_000),
-    ("c6i", "intel", 2, 64, 85_000),
-    ("c6a", "amd", 2, 64, 76_500),
-    ("c6g", "aws", 2, 64, 68_000),
-    ("c7i", "intel", 2, 64, 89_250),
-    ("c7g", "aws", 2, 64, 72_500),
-    ("m5", "intel", 4, 64, 96_000),
-    ("m5a", "amd", 4, 64, 86_000),
-    ("m6i", "intel", 4, 64, 96_000),
-    ("m6a", "amd", 4, 64, 86_400),
-    ("m6g", "aws", 4, 64, 77_000),
-    ("m7i", "intel", 4, 64, 100_800),
-    ("m7g", "aws", 4, 64, 81_600),
-    ("r5", "intel", 8, 64, 126_000),
-    ("r5a", "amd", 8, 64, 113_000),
-    ("r6i", "intel", 8, 64, 126_000),
-    ("r6a", "amd", 8, 64, 113_400),
-    ("r6g", "aws", 8, 64, 100_800),
-    ("r7i", "intel", 8, 64, 132_300),
-    ("r7g", "aws", 8, 64, 107_100),
-    ("t3", "intel", 4, 8, 83_200),
-    ("t3a", "amd", 4, 8, 75_200),
-    ("t4g", "aws", 4, 8, 67_200),
+/// The only exception from `SIZES` among the `FAMILIES`.
+const PODS_OF_BURSTABLE_LARGE: u32 = 35;
+/// Name, maker of the CPU, GiB for each CPU, CPUs of the largest size in this table and at AWS, price of `large`.
+/// [1/1,000,000 $ an hour]
+pub(super) const FAMILIES: [(&str, &str, u64, u64, u64, u64); 24] = [
+    ("c5", "intel", 2, 16, 96, 85_000),
+    ("c5a", "amd", 2, 64, 96, 77_000),
+    ("c6i", "intel", 2, 64, 128, 85_000),
+    ("c6a", "amd", 2, 64, 192, 76_500),
+    ("c6g", "aws", 2, 64, 64, 68_000),
+    ("c7i", "intel", 2, 64, 192, 89_250),
+    ("c7g", "aws", 2, 64, 64, 72_500),
+    ("m5", "intel", 4, 64, 96, 96_000),
+    ("m5a", "amd", 4, 64, 96, 86_000),
+    ("m6i", "intel", 4, 64, 128, 96_000),
+    ("m6a", "amd", 4, 64, 192, 86_400),
+    ("m6g", "aws", 4, 64, 64, 77_000),
+    ("m7i", "intel", 4, 64, 192, 100_800),
+    ("m7g", "aws", 4, 64, 64, 81_600),
+    ("r5", "intel", 8, 64, 96, 126_000),
+    ("r5a", "amd", 8, 64, 96, 113_000),
+    ("r6i", "intel", 8, 64, 128, 126_000),
+    ("r6a", "amd", 8, 64, 192, 113_400),
+    ("r6g", "aws", 8, 64, 64, 100_800),
+    ("r7i", "intel", 8, 64, 192, 132_300),
+    ("r7g", "aws", 8, 64, 64, 107_100),
+    ("t3", "intel", 4, 8, 8, 83_200),
+    ("t3a", "amd", 4, 8, 8, 75_200),
+    ("t4g", "aws", 4, 8, 8, 67_200),
 ];
 const OTHERS: [Row<'static>; 7] = [
     Row { name: "t3.medium", maker: "intel", cpus: 2, gib: 4, pods: 17, price: 41_600, gpu: None },
@@ -117,9 +120,10 @@ impl InstanceType {
 
     pub fn list_bundled() -> Vec<Self> {
         let mut all = Vec::from_iter(OTHERS.iter().map(Row::to_type));
-        for (family, maker, gib, largest, price) in FAMILIES {
+        for (family, maker, gib, largest, _, price) in FAMILIES {
             for (size, cpus, pods) in SIZES.into_iter().filter(|(_, cpus, _)| *cpus <= largest) {
                 let (name, gib, price) = (&format!("{family}.{size}"), gib * cpus, price * cpus / 2);
+                let pods = if family.starts_with('t') && size == "large" { PODS_OF_BURSTABLE_LARGE } else { pods };
                 all.push(Row { name, maker, cpus, gib, pods, price, gpu: None }.to_type());
             }
         }
@@ -134,6 +138,10 @@ impl InstanceType {
     pub(super) fn find_price(&self, labels: &Labels) -> u64 {
         discount(self.price, labels)
     }
+}
+
+pub(super) fn find_architecture(maker: &str) -> &'static str {
+    if maker == "aws" { "arm64" } else { "amd64" }
 }
 
 pub(super) fn is_spot(labels: &Labels) -> bool {
@@ -195,7 +203,7 @@ impl Row<'_> {
             own.extend([("gpu-name", gpu), ("gpu-manufacturer", "nvidia"), ("gpu-count", "1")]);
         }
 
-        let arch = if self.maker == "aws" { "arm64" } else { "amd64" };
+        let arch = find_architecture(self.maker);
         let mut all = Vec::from_iter(own.into_iter().map(|(key, value)| (format!("{AWS_PREFIX}{key}"), value)));
         for domain in ["kubernetes.io", "beta.kubernetes.io"] {
             all.extend([(format!("{domain}/arch"), arch), (format!("{domain}/os"), "linux")]);
@@ -208,6 +216,16 @@ impl Row<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_limit_on_pods_depends_on_the_family() {
+        let all = InstanceType::list_bundled();
+        for (name, pods) in
+            [("t3.large", 35), ("t3a.large", 35), ("t4g.large", 35), ("t3.xlarge", 58), ("m5.large", 29)]
+        {
+            assert_eq!(all.iter().find(|kind| *kind.name == *name).unwrap().machine.pods, pods, "{name}");
+        }
+    }
 
     #[test]
     fn pods_can_use_what_the_reference_of_the_provider_says() {

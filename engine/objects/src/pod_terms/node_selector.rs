@@ -77,6 +77,16 @@ impl RequiredNodes {
             && self.terms.as_ref().is_none_or(|terms| terms.iter().any(|term| term.matches(name, labels)))
     }
 
+    /// The labels of a node must match one of these.
+    #[doc(hidden)]
+    pub fn list_selectors(&self) -> Vec<Selector> {
+        let common = self.labels.clone().unwrap_or_else(Selector::everything);
+        match &self.terms {
+            Some(terms) => terms.iter().map(|term| term.labels.and(&common)).collect(),
+            None => vec![common],
+        }
+    }
+
     /// Node names to which the pod is restricted.
     pub fn named(&self) -> &Named {
         &self.named

@@ -102,7 +102,8 @@ impl Derivation {
         let nodes = Vec::from_iter(&self.applied.objects[self.derived.manifests.len()..]);
         // An installer brings pods that the manifests do not show.
         self.fitted_pools.is_some()
-            || spec["like"].is_null() && has_room_to_spare(&nodes, &self.derived.manifests, change)
+            || spec["like"].is_null()
+                && has_room_to_spare(&nodes, &self.derived.manifests, change, &self.derived.drivers)
     }
 
     /// The same with only some of the manifests. `change` has only such manifests too.

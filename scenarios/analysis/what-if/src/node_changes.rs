@@ -10,7 +10,6 @@ use simulation::session::Session;
 use verdict::Subject;
 use verdict::outcome::range::Range;
 use verdict::text::{brief, host, names};
-use wavetank_engine::autoscaler::karpenter::Refusal;
 use wavetank_engine::kubelet::own_labels;
 use wavetank_engine::objects::{Key, Kind};
 
@@ -76,14 +75,8 @@ impl NodeChanges {
             karpenter_pool(&labels).into_iter().for_each(|_| *changes.started.entry(kind.to_owned()).or_default() += 1);
         }
         for (pod, refusal) in &memory.refused {
-            let is_about_types = matches!(refusal, Refusal::NoType { .. } | Refusal::TooLarge);
-            let advice = if is_about_types {
-                "; add instance types with `[[cluster.karpenter.types]]` in wavetank.toml"
-            } else {
-                ""
-            };
             let owner = pod.split_once('/').and_then(|pod| after.find_owner(pod));
-            changes.refused.entry(format!("{refusal}{advice}")).or_default().extend(owner.cloned());
+            changes.refused.entry(refusal.to_string()).or_default().extend(owner.cloned());
         }
         changes
     }

@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use import::Saved;
 use serde_json::{Value, json};
 use simulation::clouds;
-use simulation::spec::karpenter::list_node_pools;
+use simulation::spec::karpenter::{list_node_pools, list_subnet_zones};
 use verdict::coverage::Unjudged;
 use verdict::text::names;
 use wavetank_engine::autoscaler::karpenter::{InstanceType, NodePool};
+use wavetank_engine::objects::labels::ZONE;
+use wavetank_engine::objects::selector::Operator;
 
 use crate::nodes::{Node, Nodes};
 
@@ -42,6 +44,8 @@ pub(crate) struct Provisioning {
     pub pools: Vec<NodePool>,
     /// The NodePools that cannot be read. An answer may depend on any of them.
     pub unread: Vec<Unjudged>,
+    /// The NodePools whose node class shows which zones exist.
+    with_subnets: BTreeSet<String>,
     pub has_karpenter: bool,
     pub assumed: Vec<String>,
 }
@@ -52,7 +56,9 @@ impl Provisioning {
         let of_project = ["autoscaler", "karpenter"].map(|key| spec[key].clone());
         let pools = list_node_pools(saved).filter_map(|manifest| NodePool::read(manifest).ok()).collect();
         let unread = list_node_pools(saved).filter_map(describe_unread).collect();
-        Provisioning { wanted, of_project, pools, unread, ..Provisioning::default() }
+        let subnets = list_subnet_zones(saved).into_iter().filter(|(_, zones)| !zones.is_empty());
+        let with_subnets = subnets.map(|(pool, _)| pool.to_owned()).collect();
+        Provisioning { wanted, of_project, pools, unread, with_subnets, ..Provisioning::default() }
     }
 
     /// Sets `autoscaler` and `karpenter` in `spec`, for a cluster with these nodes.
@@ -85,11 +91,14 @@ impl Provisioning {
         };
 
         let instead = match autoscaler.is_object() {
-            true => "is approximated by the cluster autoscaler: it adds nodes like the saved ones after 1m",
-            false => "adds no nodes",
+            true => format!(
+                "is approximated by the cluster autoscaler: it adds nodes like the saved ones after {}",
+                describe_boot(&autoscaler)
+            ),
+            false => "adds no nodes".to_owned(),
         };
         self.assumed = match self.has_karpenter {
-            true => self.describe_karpenter(&of_nodes),
+            true => self.describe_karpenter(&of_nodes).into_iter().chain(self.describe_zones(nodes)).collect(),
             false if of_nodes.is_empty() => Vec::new(),
             false => vec![format!("Karpenter (pools {}) {instead}", names(&of_nodes))],
         };
@@ -112,11 +121,31 @@ impl Provisioning {
         }
     }
 
+    /// The line about the zones that pools name besides those of the nodes.
+    fn describe_zones(&self, nodes: &Nodes) -> Option<String> {
+        let known = BTreeSet::from_iter(nodes.0.iter().filter_map(|node| Some(&**clouds::zone(&node.labels)?.1)));
+        let pools = self.pools.iter().filter(|pool| !self.with_subnets.contains(&*pool.name));
+        let mut unknown = BTreeSet::new();
+        for rule in pools.flat_map(|pool| &pool.requirements) {
+            let zones = BTreeSet::from_iter(rule.values().iter().map(|zone| &**zone));
+            if **rule.key() == *ZONE && rule.operator() == Operator::In && !zones.is_disjoint(&known) {
+                unknown.extend(&zones - &known);
+            }
+        }
+        (!unknown.is_empty()).then(|| {
+            format!(
+                "Karpenter can start nodes in {}, where none is yet; add `kubectl get ec2nodeclasses -o yaml`",
+                names(unknown)
+            )
+        })
+    }
+
     fn describe_karpenter(&self, of_nodes: &BTreeSet<&str>) -> Vec<String> {
         let read = BTreeSet::from_iter(self.pools.iter().map(|pool| &*pool.name));
         let all = Some(names(of_nodes | &read)).filter(|all| !all.is_empty()).map(|all| format!(" (pools {all})"));
+        let boot = describe_boot(&self.of_project[1]);
         let mut lines = vec![format!(
-            "Karpenter{} starts the cheapest instance type that wavetank knows, and the node joins after 1m; \
+            "Karpenter{} starts the cheapest instance type that wavetank knows, and the node joins after {boot}; \
              `--autoscaler off` turns Karpenter off",
             String::from_iter(all)
         )];
@@ -125,7 +154,7 @@ impl Provisioning {
         let unknown = names(BTreeSet::from_iter(unknown));
         if !unknown.is_empty() {
             lines.push(format!(
-                "the built-in instance types lack {unknown}, and are assumed to meet any requirement on these labels"
+                "the built-in instance types lack {unknown}, so a NodePool that requires such a label does not get them"
             ));
         }
         let unread = BTreeSet::from_iter(self.unread.iter().map(|one| one.who.name.as_str()));
@@ -138,6 +167,12 @@ impl Provisioning {
         }
         lines
     }
+}
+
+/// `settings` is the value of `karpenter` or of `autoscaler`.
+fn describe_boot(settings: &Value) -> &str {
+    let of_group = || settings.pointer("/groups/0/boot");
+    settings.get("boot").or_else(of_group).and_then(Value::as_str).unwrap_or("1m")
 }
 
 /// `None` if the manifest is no NodePool, or can be read.

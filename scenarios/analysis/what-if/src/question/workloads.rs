@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use import::Saved;
+use inputs::render::MAX_REPLICAS;
 use serde_json::Value;
 use simulation::kinds;
 
@@ -10,8 +11,6 @@ use super::asked::Question;
 use crate::error::QuestionError;
 use crate::text::{SETTLE, command_line, literal};
 
-/// More pods are taken for a typing error.
-const MAX_REPLICAS: f64 = 1_000_000.0;
 const SCALABLE: [&str; 3] = ["Deployment", "StatefulSet", "ReplicaSet"];
 
 fn text(value: &Value) -> &str {
@@ -100,7 +99,7 @@ fn scaled(size: &str, now: f64) -> Option<f64> {
         "-" => now - amount,
         _ => amount,
     };
-    Some(replicas.ceil()).filter(|replicas| (0.0..=MAX_REPLICAS).contains(replicas)).map(f64::abs)
+    Some(replicas.ceil()).filter(|replicas| replicas.is_finite() && *replicas >= 0.0).map(f64::abs)
 }
 
 pub(super) fn scale(
@@ -133,6 +132,12 @@ pub(super) fn scale(
     };
     let wrong = || QuestionError::value(size, "that is not a valid size; write a number of pods, 3x, 150%, +2 or +25%");
     let count = scaled(size, replicas(object) as f64).ok_or_else(wrong)?;
+    if count > MAX_REPLICAS as f64 {
+        return Err(QuestionError::value(
+            size,
+            format!("that is {count:.0} replicas, but the limit is {MAX_REPLICAS}"),
+        ));
+    }
     if size.ends_with('%') {
         assumed.push(format!("{size} of {} pods means {count:.0} pods in all", replicas(object)));
     }

@@ -20,6 +20,7 @@ use simulation::assumptions::Assumptions;
 use verdict::seeds::Verdicts;
 use verdict::text::names;
 use verdict::{Effect, Finding, Level, Reason, Subject, Verdict};
+use wavetank_engine::autoscaler::karpenter::Refusal;
 
 use self::facts::Facts;
 pub use self::found::{Advice, Remedies, Remedy};
@@ -59,6 +60,8 @@ struct Search<'a> {
     prefix: String,
     /// Workloads whose findings are left as they are.
     ignored: BTreeSet<Subject>,
+    /// Workloads whose NodePool is at its limit. Nodes cannot be added to such a pool by hand.
+    at_limit: BTreeSet<Subject>,
     /// The descriptions of the changes that a workload has had.
     tried: BTreeSet<(Subject, String)>,
     /// Verdicts by statements and seed.
@@ -109,11 +112,14 @@ impl Remedies {
             prefix,
             ignored,
             known,
+            at_limit: BTreeSet::new(),
             tried: BTreeSet::new(),
             stopped: BTreeMap::new(),
             advice: BTreeMap::new(),
             assumptions: Assumptions::default(),
         };
+
+        search.advise_higher_limits(answer);
 
         let mut worked = Vec::new();
         let (patch, runs) = search.best(answer)?;
@@ -163,6 +169,18 @@ fn takes_room(change: &Change) -> bool {
 type Runs = Vec<(u64, Verdict)>;
 
 impl Search<'_> {
+    /// NodePools do not change during a run, so a higher limit cannot be tried.
+    fn advise_higher_limits(&mut self, answer: &[(u64, Verdict)]) {
+        for (who, refusal) in answer.iter().flat_map(|(_, verdict)| &verdict.refused) {
+            if let Refusal::Limit { pool, resource } = refusal {
+                let text =
+                    format!("raise `limits.{resource}` of the NodePool {pool}, so that Karpenter can start a node");
+                self.advice.entry(text).or_default().insert(who.clone());
+                self.at_limit.insert(who.clone());
+            }
+        }
+    }
+
     /// The changes that have helped, and the verdicts of all seeds with them.
     fn best(&mut self, answer: &[(u64, Verdict)]) -> Result<(Patch, Runs), AnswerError> {
         let (mut steps, mut runs) = (Vec::new(), answer.to_vec());
@@ -306,6 +324,9 @@ impl Search<'_> {
     }
 
     fn untried_model(&self, now: &Suffering, who: &Subject) -> Option<String> {
+        if self.at_limit.contains(who) {
+            return None;
+        }
         let finding = now.findings(who).iter().find(|finding| finding.lacks_node() && !who.is_per_node())?;
         let mut models = self.facts.models(finding, self.asked).into_iter();
         models.find(|model| !self.tried.contains(&(who.clone(), model.clone())))

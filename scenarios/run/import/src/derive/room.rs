@@ -26,8 +26,8 @@ struct Load {
 }
 
 /// `nodes` are Node objects. The answer holds for `manifests`, before and after `change` is applied.
-pub fn has_room_to_spare(nodes: &[&Value], manifests: &[Value], change: &[&Value]) -> bool {
-    list_sides(manifests, change, &Reaches::new()).iter().all(|demands| {
+pub fn has_room_to_spare(nodes: &[&Value], manifests: &[Value], change: &[&Value], drivers: &Reaches) -> bool {
+    list_sides(manifests, change, drivers).iter().all(|demands| {
         let mut loads = vec![Load::default(); nodes.len()];
         demands.iter().filter(|demand| demand.pods > 0).for_each(|demand| add_demand(demand, nodes, &mut loads));
         nodes.iter().zip(&loads).all(|(node, load)| load.fits(node))
@@ -78,5 +78,28 @@ impl Load {
             Some(Ok(all)) => 100 * (shares + self.largest_pod[resource]) <= USABLE_PERCENT * i128::from(all.milli()),
             _ => true,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use objects::drivers::Reach;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_driver_of_the_project_can_tie_all_pods_to_one_node() {
+        let node = json!({"status": {"capacity": {"cpu": "4"}}});
+        let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "own"},
+            "provisioner": "example.com/own"});
+        let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
+            "replicas": 3, "volumeClaimTemplates": [{"spec": {"storageClassName": "own"}}],
+            "template": {"spec": {"containers": [{"name": "main", "resources": {"requests": {"cpu": "1"}}}]}}}});
+        let manifests = [class, set];
+
+        assert!(has_room_to_spare(&[&node; 5], &manifests, &[], &Reaches::new()));
+        let drivers = Reaches::from([("example.com/own".into(), Reach::Zone)]);
+        assert!(!has_room_to_spare(&[&node; 5], &manifests, &[], &drivers));
     }
 }

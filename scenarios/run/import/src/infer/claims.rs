@@ -273,7 +273,7 @@ fn classes(cluster: &mut Cluster, ephemeral: &EphemeralClaims) {
         let claim = cluster.get(Kind::PersistentVolumeClaim, of, &claim).filter(|it| it["status"]["phase"] == "Bound");
         let volume = claim.and_then(|it| cluster.get(Kind::PersistentVolume, "", text(&it["spec"]["volumeName"])));
         // A volume that someone made by hand has no such annotation, and no other would come.
-        let is_provisioned = |it: &&Value| !annotation(it, PROVISIONED_BY).is_empty() || it["spec"]["csi"].is_object();
+        let is_provisioned = |it: &&Value| !annotation(it, PROVISIONED_BY).is_empty();
         let (Some(claim), Some(volume)) = (claim, volume.filter(is_provisioned)) else { continue };
 
         let saved = claim["spec"]["storageClassName"].as_str().filter(|class| !class.is_empty());

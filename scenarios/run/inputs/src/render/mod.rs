@@ -63,7 +63,9 @@ pub use self::options::Options;
 pub use self::plain::is_saved_cluster;
 pub use self::release::{Deployer, InstalledReleases, Release};
 pub use self::remote::{Remote, RemoteSearch, find_cache};
-pub use self::rendered::{Delivery, NOTE, Object, Origin, Rendered, Tool, UNRENDERED, Unrendered, name_generated_hook};
+pub use self::rendered::{
+    Delivery, MAX_REPLICAS, NOTE, Object, Origin, Rendered, Tool, UNRENDERED, Unrendered, name_generated_hook,
+};
 use self::tree::Tree;
 use crate::files::{Folder, UserFiles};
 

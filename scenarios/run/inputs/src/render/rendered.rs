@@ -27,7 +27,7 @@ pub const NOTE: &str = "rendering";
 
 const REQUIRED: [&str; 3] = ["/apiVersion", "/kind", "/metadata/name"];
 /// Maximum number of pods of one workload. A derived cluster has no room for more, and a check would take hours.
-const MAX_REPLICAS: u64 = 20_000;
+pub const MAX_REPLICAS: u64 = 20_000;
 
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]

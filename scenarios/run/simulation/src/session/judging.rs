@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use serde_json::json;
+use wavetank_engine::autoscaler::karpenter::Refusal;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_reports::account::{Reason, Subject, Workload};
 
@@ -33,6 +34,8 @@ pub struct Judging {
     pub at_minimum: Vec<Finding>,
     /// The workloads whose templates were tried in a copy; with the reasons, if their pods did not get ready.
     pub tried: BTreeMap<Subject, Option<Vec<Reason>>>,
+    /// Why Karpenter had no node for a workload earlier in the run, or in such a copy.
+    pub refused: BTreeMap<Subject, Refusal>,
     /// The trial that the verdict is about, if it is about one.
     pub trial: Option<Trial>,
 }
@@ -50,6 +53,7 @@ impl Judging {
         self.unjudged.iter_mut().for_each(|one| one.is_changed = false);
         self.at_minimum.clear();
         self.tried.clear();
+        self.refused.clear();
         self.change = AppliedChange::default();
         self.trial = None;
         self

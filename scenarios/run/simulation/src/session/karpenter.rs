@@ -1,8 +1,8 @@
 //! Follows Karpenter while it replaces or consolidates nodes: whether it makes progress, and which nodes stay and why.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use wavetank_engine::autoscaler::karpenter::{self, DO_NOT_DISRUPT, Mark, Memory, Obstacle};
+use wavetank_engine::autoscaler::karpenter::{self, DO_NOT_DISRUPT, Mark, Memory, Obstacle, Refusal};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_reports::account::{Reason, Subject};
@@ -37,6 +37,24 @@ impl Session {
             |spec: &wavetank_engine::custom::CustomSpec| *spec.name == *karpenter::NAME && spec.program.is_some();
         let controller = self.world.custom_controllers().iter().find(|controller| is_it(controller.spec()))?;
         Some(Memory::read(controller.memory()))
+    }
+
+    /// Why Karpenter has no node for the workloads whose pods wait, or keep a node from being replaced.
+    #[doc(hidden)]
+    pub fn list_node_refusals(&self) -> BTreeMap<Subject, Refusal> {
+        let mut all = self.judging().refused.clone();
+        let Some(mut memory) = self.read_karpenter() else { return all };
+        for obstacle in memory.kept.into_values() {
+            if let Obstacle::NoNode { pod, refusal } = obstacle {
+                memory.refused.insert(pod, refusal);
+            }
+        }
+        for (pod, refusal) in memory.refused {
+            if let Some(owner) = pod.split_once('/').and_then(|pod| self.find_owner(pod)) {
+                all.insert(owner.clone(), refusal);
+            }
+        }
+        all
     }
 
     /// The workload of a pod that exists.
@@ -138,6 +156,8 @@ impl Disruption {
     /// Notes why nodes are still there, and returns those that are gone.
     pub fn end(self, session: &mut Session) -> Vec<String> {
         let memory = session.read_karpenter().expect("only Karpenter disrupts");
+        // Karpenter forgets its reasons once the marks are taken off.
+        session.judging_mut().refused = session.list_node_refusals();
         let (left, gone): (Vec<String>, Vec<String>) = self.nodes.into_iter().partition(|node| session.has_node(node));
         for (node, _) in memory.list_removals() {
             let spec = DrainSpec { protected_by: Some(DO_NOT_DISRUPT.to_owned()), ..DrainSpec::default() };

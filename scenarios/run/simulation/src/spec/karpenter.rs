@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use import::Saved;
+use references::Manifest;
 use serde_json::{Map, Value};
 use wavetank_engine::autoscaler::karpenter::{CAPACITY_TYPE, InstanceType, Mark, NodePool, PoolError, Settings};
 use wavetank_engine::kernel::Duration;
@@ -41,7 +42,25 @@ use KarpenterError::Key;
 /// The manifests of the NodePools in the files of a cluster.
 #[doc(hidden)]
 pub fn list_node_pools(saved: &Saved) -> impl Iterator<Item = &Value> {
-    saved.objects.iter().chain(&saved.manifests).chain(&saved.undefined).filter(|it| NodePool::is_manifest(it))
+    list_objects(saved).map(|it| it.0).filter(|it| NodePool::is_manifest(it))
+}
+
+fn list_objects(saved: &Saved) -> impl Iterator<Item = Manifest<'_>> {
+    saved.objects.iter().chain(&saved.manifests).chain(&saved.undefined).map(Manifest)
+}
+
+/// By the name of a NodePool: the zones in which its saved node class has found subnets.
+#[doc(hidden)]
+pub fn list_subnet_zones(saved: &Saved) -> BTreeMap<&str, Vec<&str>> {
+    let classes = list_objects(saved).filter(|it| it.kind() == "EC2NodeClass");
+    let classes = BTreeMap::from_iter(classes.map(|it| (it.name(), it.get("status").find_all("subnets.zone"))));
+    let mut all = BTreeMap::new();
+    for pool in list_node_pools(saved).map(Manifest) {
+        if let Some(zones) = classes.get(pool.get("spec.template.spec.nodeClassRef.name").text()) {
+            all.insert(pool.name(), zones.iter().map(|zone| zone.text()).collect());
+        }
+    }
+    all
 }
 
 /// Adds Karpenter to a setup that has its nodes already.
@@ -86,6 +105,9 @@ pub(super) fn join(value: Option<&Value>, saved: Option<&Saved>, setup: &mut Set
     let find_label = |key: &str| nodes.iter().find_map(|(_, labels)| Some((key.into(), labels.get(key)?.clone())));
     let mut settings = Settings::new(pools.into_values().collect(), types.into_values().collect(), setup);
     settings.zones = nodes.iter().filter_map(|(_, labels)| Some(clouds::zone(labels)?.1.clone())).collect();
+    if let Some(saved) = saved {
+        read_real_zones(saved, &mut settings);
+    }
     settings.zone_keys = zone_keys;
     settings.labels = [REGION, REGION_BETA].into_iter().filter_map(find_label).collect();
     if map.contains_key("consolidation") {
@@ -96,6 +118,16 @@ pub(super) fn join(value: Option<&Value>, saved: Option<&Saved>, setup: &mut Set
     }
     setup.custom.push(settings.into_process());
     Ok(())
+}
+
+fn read_real_zones(saved: &Saved, settings: &mut Settings) {
+    settings.has_real_zones = !saved.objects.is_empty();
+    let subnets = list_subnet_zones(saved);
+    for pool in &mut settings.pools {
+        let Some(zones) = subnets.get(&*pool.name) else { continue };
+        pool.requirements.extend(require(ZONE, zones.iter().copied()));
+        settings.zones.extend(zones.iter().map(|zone| Name::from(*zone)));
+    }
 }
 
 fn read_pools(map: &Map<String, Value>) -> Result<Vec<NodePool>, KarpenterError> {
@@ -155,7 +187,7 @@ fn select_type_labels(labels: &Labels) -> impl Iterator<Item = (Name, Name)> {
     labels.clone().into_iter().filter(|(key, _)| InstanceType::is_own_label(key))
 }
 
-/// A node shows the size of its type. The table, if it has the type, knows its price and all its labels.
+/// A node shows the size of its type. The table, if it has the type, knows its price and further labels.
 fn describe_type(
     name: &str,
     spec: &NodeSpec,
@@ -164,7 +196,8 @@ fn describe_type(
     setup: &Setup,
 ) -> InstanceType {
     let mut machine = like::another(spec, "new".into(), setup);
-    machine.labels = row.map_or_else(|| select_type_labels(labels).collect(), |row| row.machine.labels.clone());
+    let of_table = row.into_iter().flat_map(|row| row.machine.labels.iter().cloned());
+    machine.labels = Labels::from_iter(select_type_labels(labels).chain(of_table)).into_iter().collect();
     if machine.allocatable.is_empty() {
         machine.allocatable = kubelet::node_of(&machine, setup).status.allocatable.to_vec();
     }

@@ -1,6 +1,6 @@
 //! Which workloads a run says something about; for the others, why not and what to add.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use simulation::findings::change::to_object_id;
 use wavetank_reports::account::WaitCause;
@@ -12,8 +12,12 @@ use super::{Effect, Finding, Reason, Subject, autoscalers, roles, rollout, templ
 
 const DESCRIBE_NODES: &str = "describe nodes that fit it in wavetank.toml, or save a cluster in which it runs";
 
-/// The number of workloads that were judged, and all that was not.
-pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unjudged>) {
+/// The number of workloads that were judged, and all that was not. The answer depends on each of the `gaps`.
+pub(super) fn of(
+    inventory: &Inventory,
+    findings: &[Finding],
+    gaps: BTreeMap<Subject, Unjudged>,
+) -> (usize, Vec<Unjudged>) {
     let with_findings: BTreeSet<&Subject> = findings.iter().map(|finding| &finding.who).collect();
 
     let mut judged = 0;
@@ -23,7 +27,7 @@ pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unj
     for who in BTreeSet::from_iter(inventory.followed.keys().chain(new_pods)) {
         let is_changed = is_changed(inventory, who);
         let is_of_installer = !is_changed && inventory.session.is_of_installer(who);
-        if is_of_installer || judging.change.hooks.contains(who) {
+        if is_of_installer || judging.change.hooks.contains(who) || gaps.contains_key(who) {
             continue;
         }
 
@@ -40,7 +44,9 @@ pub(super) fn of(inventory: &Inventory, findings: &[Finding]) -> (usize, Vec<Unj
     changed.extend(autoscalers::list_unjudged(inventory));
     changed.iter_mut().for_each(|one| one.is_changed = true);
     unjudged.extend(changed);
-    (judged + tried, unjudged)
+    let tried_in_vain = gaps.keys().filter(|who| who.kind == "CronJob" && judging.tried.contains_key(who)).count();
+    unjudged.extend(gaps.into_values().map(|gap| mark_as_workload(gap, true)));
+    (judged + tried - tried_in_vain, unjudged)
 }
 
 /// The pods of a workload that runs in neither revision say nothing about the change.

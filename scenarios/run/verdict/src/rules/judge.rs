@@ -9,7 +9,7 @@ use simulation::session::Nanos;
 use simulation::session::follower::Followed;
 use simulation::session::follower::baseline::Unevicted;
 use simulation::session::follower::causes::{Causes, Notes, PodNotes};
-use simulation::session::observer::obstacles::place;
+use simulation::session::observer::obstacles::{describe_end_with_machine, place};
 use wavetank_engine::World;
 use wavetank_engine::objects::pod::Phase;
 use wavetank_engine::objects::{Kind, Name, Pod};
@@ -191,6 +191,10 @@ impl Case<'_> {
                 Some(WaitCause::Probe(Probe::Readiness | Probe::Startup)) if !until_end => Reason::SlowStart,
                 _ => (*reason).clone(),
             }));
+        }
+        // An evicted pod would have moved to the node that Karpenter had started for it.
+        if !until_end && reasons.contains(&describe_end_with_machine()) {
+            obstacles.retain(|reason| !matches!(reason, Reason::NoRoom { .. } | Reason::Unschedulable { .. }));
         }
         let is_lost = reasons.iter().any(|reason| matches!(reason, Reason::NodeLost { .. }));
         let is_replaced = self.pods.iter().any(|pod| pod.created.is_some());

@@ -9,6 +9,7 @@
 //! * `routing` – the lags that were assumed; `paths` – requests that reach no pod at all.
 //! * `autoscalers` – those without a workload; `unfavourable` – what two trials keep; `protections` – the notes.
 //! * `unmet` – the needs that a change leaves unmet, and that no simulated component has shown.
+//! * `refusals` – the pods for which Karpenter starts no node.
 //! * `evidence` – what was not judged; `acceptance` – applies the team's exceptions.
 //! * `audiences` – who would notice a finding, for the order of a report.
 
@@ -26,6 +27,7 @@ mod needs;
 mod paths;
 mod periods;
 mod protections;
+mod refusals;
 mod roles;
 mod rollout;
 mod routing;
@@ -47,6 +49,7 @@ use simulation::policy::Exception;
 use simulation::session::Session;
 use simulation::session::follower::causes::Causes;
 use simulation::session::trials::Trial;
+use wavetank_engine::autoscaler::karpenter::Refusal;
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_reports::account::{Reason, Subject};
 
@@ -93,6 +96,9 @@ pub struct Verdict {
     pub weak_ports: BTreeMap<Subject, WeakPorts>,
     #[doc(hidden)]
     pub answered: BTreeMap<Subject, Answered>,
+    /// Why Karpenter starts no node for these workloads.
+    #[doc(hidden)]
+    pub refused: BTreeMap<Subject, Refusal>,
     /// What was assumed about the routing of requests.
     #[doc(hidden)]
     pub assumed: BTreeSet<String>,
@@ -129,13 +135,14 @@ impl Verdict {
         }
         unfavourable::limit_levels_if_crowded(inventory, &mut findings);
         findings.extend(name_findings(inventory, [of_paths.findings, of_autoscalers].concat()));
+        let gaps = refusals::withdraw_findings(session, &mut findings);
         evidence::drop_findings_without_evidence(inventory, &mut findings);
         let of_needs = unmet::judge_needs(inventory, &findings);
         findings.extend(name_findings(inventory, of_needs.findings));
         acceptance.accept(&mut findings);
         findings.shared_sort_by(Finding::by_harm);
 
-        let (judged, mut unjudged) = evidence::of(inventory, &findings);
+        let (judged, mut unjudged) = evidence::of(inventory, &findings, gaps);
         unjudged.iter_mut().for_each(|one| one.accepted = acceptance.of_unjudged(one));
 
         let (accepted, findings): (Vec<_>, Vec<_>) = findings.into_iter().partition(|one| one.accepted.is_some());
@@ -169,6 +176,7 @@ impl Verdict {
             tested,
             weak_ports: losses.weak_ports,
             answered: routing::list_answered(inventory),
+            refused: session.list_node_refusals(),
             assumed: routing::list_assumed(inventory),
         })
     }
@@ -214,7 +222,9 @@ pub fn find_scalable<'a>(session: &Session, all: impl Iterator<Item = &'a Subjec
 /// Takes into its verdict what the scaled-down workloads of a [`Session::copy_at_minimum`] have suffered.
 pub fn note_trial_at_minimum(session: &mut Session, copy: &Session) {
     let causes = Causes::of(copy).expect("such a copy is followed");
-    for mut finding in named_findings(&Inventory::of(copy, &causes)) {
+    let mut findings = named_findings(&Inventory::of(copy, &causes));
+    refusals::withdraw_findings(copy, &mut findings);
+    for mut finding in findings {
         finding.at_minimum = copy.judging().lowered.get(&finding.who).copied();
         // There the autoscaler undoes any scaling, since it is held.
         let is_of_size = finding.name != FindingName::ScaleUndone && !finding.effect.is_objection();

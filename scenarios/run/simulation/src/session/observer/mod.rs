@@ -72,6 +72,8 @@ pub struct Observer {
     /// The workloads of the pods that have waited for a node and are not yet available: they may preempt others.
     unplaced: Lookup<Uid, usize>,
     powerless: BTreeSet<Name>,
+    /// The nodes that have or last had the taint with which Karpenter gives a node up.
+    given_up: BTreeSet<Name>,
     /// How many faults of the log were read, and the places and nodes of the shutdowns among them that last.
     faults_read: usize,
     shutdowns: Vec<(usize, u32)>,
@@ -150,7 +152,7 @@ impl Observer {
 
         world.each_change(self.revision, &mut |path, object| match object {
             Some(object) => self.written(world, object),
-            None => self.path_deleted(path),
+            None => self.path_deleted(world, path),
         });
         self.revision = revision;
     }
@@ -170,7 +172,7 @@ impl Observer {
         self.revision = world.revision();
         for (kind, key) in self.known_objects() {
             if world.object(kind, &key).is_none() {
-                self.deleted(kind, &key);
+                self.deleted(world, kind, &key);
             }
         }
 
@@ -215,20 +217,20 @@ impl Observer {
         }
     }
 
-    fn path_deleted(&mut self, path: &str) {
+    fn path_deleted(&mut self, world: &World, path: &str) {
         let known = PREFIXES.iter().find_map(|(kind, prefix)| Some((*kind, path.strip_prefix(prefix)?)));
         if let Some((kind, name)) = known {
             let (namespace, name) = name.split_once('/').unwrap_or(("", name));
-            self.deleted(kind, &Key::new(namespace, name));
+            self.deleted(world, kind, &Key::new(namespace, name));
         } else if let Some(index) = self.custom_resources.get_index_of(path) {
             self.account.custom_resources[index].conditions.set(self.account.end, BTreeMap::new());
         }
     }
 
-    fn deleted(&mut self, kind: Kind, key: &Key) {
+    fn deleted(&mut self, world: &World, kind: Kind, key: &Key) {
         match kind {
             Kind::Pod => self.pod_deleted(key),
-            Kind::Node => self.node_deleted(&key.name),
+            Kind::Node => self.node_deleted(world, &key.name),
             Kind::Service => self.service_deleted(key),
             Kind::EndpointSlice => self.slice_changed(key.clone(), None),
             Kind::Lease => self.lease_deleted(key),

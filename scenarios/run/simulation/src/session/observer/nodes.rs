@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use wavetank_engine::autoscaler::karpenter::DISRUPTED;
 use wavetank_engine::faults::Fault;
 use wavetank_engine::objects::{Key, Name, Node, ObjectMeta, Pod};
 use wavetank_engine::{Process, World};
@@ -64,11 +65,21 @@ impl Observer {
         let node = self.node(&written.meta.name);
         node.state.set(at, if written.ready() { NodeState::Ready } else { NodeState::NotReady });
         node.is_cordoned.set(at, written.unschedulable);
+        if written.taints.iter().any(|taint| *taint.key == *DISRUPTED) {
+            self.given_up.insert(written.meta.name.clone());
+        } else {
+            self.given_up.remove(&written.meta.name);
+        }
     }
 
-    pub(super) fn node_deleted(&mut self, name: &str) {
+    pub(super) fn node_deleted(&mut self, world: &World, name: &str) {
         let at = self.now();
         self.node(name).state.set(at, NodeState::Deleted);
+        if self.given_up.contains(name) {
+            for pod in self.pods_on(name) {
+                self.end_with_machine(world, &pod);
+            }
+        }
     }
 
     pub(super) fn pod_became_unready(&mut self, pod: &Pod) {

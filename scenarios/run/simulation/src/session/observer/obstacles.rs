@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use serde_json::Value;
 use wavetank_engine::World;
+use wavetank_engine::autoscaler::karpenter::DISRUPTED;
 use wavetank_engine::objects::pod::ContainerState;
 use wavetank_engine::objects::{Key, Kind, Pod, json};
 use wavetank_reports::account::{NodeRefusal, Reason};
@@ -100,6 +101,11 @@ pub(super) fn volume(world: &World, pod: &Pod) -> Option<Reason> {
         let values = values.flatten().filter_map(Value::as_str).map(str::to_owned).collect();
         Some(Reason::Volume { claim: place(&key), label: label.to_owned(), values })
     })
+}
+
+/// Why a pod ends that Karpenter's drain has left on its node.
+pub fn describe_end_with_machine() -> Reason {
+    Reason::Disrupted { message: format!("it tolerates the taint {DISRUPTED}, so its pods stop with their machines") }
 }
 
 /// How long a pod stays on a node that is unreachable.

@@ -205,6 +205,18 @@ impl Observer {
         self.count_pod(world, index);
     }
 
+    /// Karpenter has switched off the machine of a pod that it did not evict. Its status still says ready.
+    pub(super) fn end_with_machine(&mut self, world: &World, key: &Key) {
+        let (index, _, observed) = self.pods.get_full_mut(key).expect("the pods of a node exist");
+        let workload = &mut self.account.workloads[observed.workload];
+        if observed.is_lost || !observed.pod().active() || workload.subject.is_per_node() {
+            return;
+        }
+        observed.is_lost = true;
+        note_removal(workload, obstacles::describe_end_with_machine(), observed.pod(), self.account.end);
+        self.count_pod(world, index);
+    }
+
     fn add_pod(&mut self, key: Key, object: &Arc<Object>) -> usize {
         let pod = object.as_pod().expect("a pod was written");
         let workload = self.workload_of(pod);
@@ -235,7 +247,8 @@ impl Observer {
         let replaced = std::mem::replace(&mut observed.object, object.clone());
         let (old, new) = replaced.as_pod().zip(object.as_pod()).expect("a pod was written");
         observed.changed = self.serial;
-        observed.is_lost = observed.is_lost && new.node.as_ref().is_some_and(|node| self.powerless.contains(node));
+        observed.is_lost = observed.is_lost
+            && new.node.as_ref().is_some_and(|node| self.powerless.contains(node) || self.given_up.contains(node));
         observed.note_changes(old, &mut self.account.workloads[observed.workload], self.account.end);
 
         if !new.meta.deleting() && old.ready() && !new.ready() {
