@@ -208,6 +208,8 @@ impl<D: Driver> Delivery<'_, D> {
             Progress::Reached => return Ok(true),
             Progress::Failed(reasons) | Progress::TimedOut(reasons) => reasons,
         };
+        // The waiting pods may be gone by the time of the verdict.
+        self.driver.with_session(|session| session.judging_mut().refused = session.list_node_refusals())?;
 
         match goal {
             Goal::HookSucceeded(hook) | Goal::HookDeleted(hook) => {

@@ -32,6 +32,9 @@ pub fn try_templates(session: &mut Session) {
             Err(Failure::Interrupted) => return,
             Err(Failure::Refused(message)) => Some(vec![Reason::Refused { message }]),
             Err(Failure::NotReady(owner)) => {
+                if let Some(refusal) = copy.list_node_refusals().remove(&owner) {
+                    session.judging_mut().refused.insert(who.clone(), refusal);
+                }
                 Some(obstacles(&copy, &owner)).filter(|why| !exits_as_before(session, &who, why))
             }
         };
