@@ -43,4 +43,5 @@ pub fn setup(spec: &Value, overrides: &Overrides) -> Result<Setup, String> {
 /// The setup that `spec` describes, and the manifests that are applied before the script begins.
 pub fn cluster(spec: &Value, overrides: &Overrides) -> Result<(Setup, Vec<Value>), String> {
     simulation::spec::cluster(spec, &overrides.context(&UserFiles::real()))
+        .map(|(setup, manifests, _)| (setup, manifests))
 }

@@ -32,6 +32,7 @@ pub mod pod;
 pub mod pod_claims;
 pub mod pod_terms;
 pub mod pod_workload;
+pub mod promotion;
 pub mod quantity;
 pub mod remainder;
 pub mod resource;

@@ -125,6 +125,8 @@ pub enum AssumptionKind {
     ChangedUrl,
     /// An image is built, tagged or loaded on the learner's machine.
     LocalImage,
+    /// A custom resource has fields that the description of its operator does not read.
+    OperatorField,
 }
 
 /// An assumption that a run has made.

@@ -21,7 +21,7 @@ static BUNDLED: LazyLock<BTreeMap<String, Vec<Reference>>> = LazyLock::new(|| {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reference {
-    field: String,
+    pub field: String,
     kind: String,
     port: Option<String>,
     #[serde(default)]

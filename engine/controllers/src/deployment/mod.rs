@@ -1,8 +1,8 @@
 //! The Deployment controller: manages one ReplicaSet per template and scales them during a rollout.
 //!
 //! Reading order: this file (which changes concern a Deployment, the inputs of a sync, its steps), `sync` (finding and
-//! creating the new ReplicaSet, scaling, clean-up), `rolling` and `recreate` (the strategies), `status`, and the pure
-//! functions: `arithmetic`, `progress`, `revision`.
+//! creating the new ReplicaSet, scaling, clean-up), `rolling`, `recreate` and `promoting` (the strategies), `status`,
+//! and the pure functions: `arithmetic`, `progress`, `revision`.
 //!
 //! A sync makes the same requests as upstream, including conflicts with its own writes: creating a ReplicaSet updates
 //! the Deployment's status, so the last write of the sync, based on the older version, fails, and the key is retried.
@@ -12,6 +12,7 @@
 
 pub mod arithmetic;
 pub mod progress;
+mod promoting;
 mod recreate;
 pub mod revision;
 mod rolling;
@@ -131,6 +132,11 @@ impl Controller for DeploymentController {
             return sync.status_only(routine);
         }
         sync.check_paused(routine)?;
+        if !deployment.spec.paused
+            && let Some(promotion) = sync.read_promotion()
+        {
+            return sync.promote(&promotion, routine);
+        }
         if deployment.spec.paused || sync.is_scaling_event(routine)? {
             return sync.scale_only(routine);
         }

@@ -160,6 +160,11 @@ impl<'a> Syncing<'a> {
         let total = old.iter().fold(0_i32, |sum, set| sum.wrapping_add(set.spec.replicas));
         set.spec.replicas = arithmetic::new_replica_set_size(&self.size(), total, 0)
             .map_err(|error| Interrupt::Failed(error.to_string().into()))?;
+        if total > 0
+            && let Some(promotion) = self.read_promotion()
+        {
+            set.spec.replicas = promotion.list_stages(self.deployment.spec.replicas)[0].new;
+        }
         let annotations = Arc::make_mut(&mut set.meta.annotations);
         revision::set_new_annotations(&self.deployment.meta.annotations, annotations, revision);
         let size = size(&self.deployment);

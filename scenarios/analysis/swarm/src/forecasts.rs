@@ -18,7 +18,7 @@ pub(super) const COMPARISON: Comparison = Comparison {
 };
 
 fn session(plan: &Plan, every_script: bool) -> Result<Session, String> {
-    let (mut setup, _) = simulation::spec::cluster(&plan.cluster, &Overrides::default().context(&UserFiles::real()))?;
+    let (mut setup, ..) = simulation::spec::cluster(&plan.cluster, &Overrides::default().context(&UserFiles::real()))?;
     setup.kubelet.every_script = every_script;
     Session::begin(setup, PathBuf::new())
 }

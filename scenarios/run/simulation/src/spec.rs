@@ -77,7 +77,7 @@ pub struct Context<'a> {
 
 /// The setup that `spec` describes.
 pub fn setup(spec: &Value, context: &Context<'_>) -> Result<Setup, String> {
-    cluster(spec, context).map(|(setup, _)| setup)
+    cluster(spec, context).map(|(setup, ..)| setup)
 }
 
 /// The latency profile with a name. The error is a sentence with a hint.
@@ -88,8 +88,9 @@ pub fn profile_named(name: &str) -> Result<wavetank_engine::setup::Profile, Stri
     })
 }
 
-/// The setup that `spec` describes, and the manifests that are applied before the script begins.
-pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>), String> {
+/// The setup that `spec` describes, the manifests that are applied before the script begins, and
+/// [`Derived::uncovered`].
+pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>, Vec<String>), String> {
     let empty = Map::new();
     let map = match spec {
         Value::Object(map) => map,
@@ -108,9 +109,11 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     let size = Map::from_iter(SIZES.iter().filter_map(|key| Some((key.to_string(), map.get(*key)?.clone()))));
     let derives = flag(map, "derive")?;
     let files = saved(map, context)?;
+    let mut uncovered = Vec::new();
     let (from, manifests) = match files.clone() {
         Some((saved, _)) if saved.objects.is_empty() && derives => {
             let derived = (!saved.is_derived).then(|| Derived::of(&saved, &options));
+            uncovered.extend(derived.iter().flat_map(|it| it.uncovered.clone()));
             let (manifests, written) =
                 derived.map_or_else(|| (saved.manifests.clone(), Vec::new()), |it| (it.manifests, it.nodes));
             if setup.like.is_none() && size.is_empty() {
@@ -230,7 +233,7 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
         Some("fingerprint") => TraceLevel::FingerprintOnly,
         Some(other) => return Err(format!("`trace` must be \"full\" or \"fingerprint\", not \"{other}\"")),
     };
-    Ok((setup, manifests))
+    Ok((setup, manifests, uncovered))
 }
 
 /// The saved cluster that the script starts from.

@@ -5,6 +5,7 @@ mod builds;
 mod fields;
 mod links;
 mod one_verdict;
+mod operators;
 mod placements;
 mod real_helm;
 mod requests;

@@ -29,6 +29,7 @@ impl<D: Driver> Delivery<'_, D> {
             self.applied.without_replicas.insert(who.clone());
         }
 
+        self.driver.with_session(|session| session.note_unread_fields([write.manifest]))?;
         self.restore_job(run, write)?;
         self.remove_assumed(write)?;
         let reply = write_object(self.driver, write.base, write.manifest, write.method)?;

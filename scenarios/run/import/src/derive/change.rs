@@ -16,10 +16,12 @@ use super::{
 use crate::Saved;
 use crate::definitions::define_routing;
 use crate::invented::name_object;
+use crate::operators::Unread;
 use crate::value::{kind, map, name, put};
 
 /// Annotation of a pod template whose operator restarts the pods.
 const RESTARTED: &str = "kubectl.kubernetes.io/restartedAt";
+const REVIEW: &str = "review this change yourself, and accept it in wavetank.toml";
 
 /// Both sides of a change with their hooks, in the order in which they are applied.
 #[derive(Clone, Debug, Default)]
@@ -132,7 +134,7 @@ impl Prepared {
             if before.is_some_and(|before| is_unchanged(before, custom)) {
                 continue;
             }
-            self.inert.extend(why_inert(custom, options));
+            self.inert.extend(why_inert(custom, options).or_else(|| describe_unread(before.copied(), custom)));
             self.noted.extend(why_noted(custom, options));
 
             let restarts = options.operators.of_object(&custom.object).is_some_and(|it| it.restarts);
@@ -245,8 +247,26 @@ fn describe_replaced(assumed: Manifest<'_>, has_real_data: bool) -> Option<Value
 fn why_inert(custom: &Custom, options: &Options) -> Option<Inert> {
     custom.made.as_ref().err().map(|inert| Inert::clone(inert)).or_else(|| {
         let why = options.operators.of_object(&custom.object)?.change_not_judged.as_ref()?;
-        Some(Inert::new(&custom.object, why, "review this change yourself, and accept it in wavetank.toml"))
+        Some(Inert::new(&custom.object, why, REVIEW))
     })
+}
+
+/// `None` unless the change depends on fields that the description does not read.
+fn describe_unread(before: Option<&Custom>, after: &Custom) -> Option<Inert> {
+    let Unread { names, decisive, .. } = &after.unread;
+    let mut fields = before.map_or_else(|| names.clone(), |before| after.unread.list_differing(&before.unread));
+    if let Some(before) = before {
+        // A saved object also has defaults, which a manifest does not remove by leaving them out.
+        if !Manifest(&before.object).get("metadata.uid").is_set() {
+            fields.extend(before.unread.list_differing(&after.unread));
+        }
+        if before.made != after.made {
+            fields.extend(decisive.iter().cloned());
+        }
+    }
+    let why = format!("the change depends on {}, which wavetank does not simulate", listed(fields)?);
+    // Its stand-in is counted as the workload.
+    Some(Inert { has_pods: false, ..Inert::new(&after.object, &why, REVIEW) })
 }
 
 fn why_noted(custom: &Custom, options: &Options) -> Option<Inert> {

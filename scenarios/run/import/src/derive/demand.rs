@@ -6,6 +6,7 @@ use manifests::names;
 use objects::drivers::{Reach, Reaches};
 use objects::effective::Side;
 use objects::labels::{HOSTNAME, ZONE, ZONE_BETA};
+use objects::promotion::Promotion;
 use objects::quantity::Quantity;
 use references::Manifest;
 use serde_json::Value;
@@ -52,8 +53,8 @@ pub(super) struct Demand<'a> {
     pub(super) apart: u64,
     /// The same without those that are only spread.
     pub(super) alone: u64,
-    /// Whether a rollout must start a pod before it may stop one.
-    pub(super) must_surge: bool,
+    /// Number of further pods without which a rollout cannot finish.
+    pub(super) surge: u64,
     /// Whether a pod can be replaced only in its own zone.
     pub(super) stays_in_zone: bool,
     /// Whether all its pods may have to share one node.
@@ -201,6 +202,13 @@ impl<'a> ZonalStorage<'a> {
     }
 }
 
+fn count_surge(workload: &Workload<'_>) -> u64 {
+    match Promotion::read(Manifest(workload.object).annotation(Promotion::ANNOTATION).0.as_str()) {
+        Some(promotion) => promotion.count_surge(workload.pods.try_into().unwrap_or(i32::MAX)).unsigned_abs().into(),
+        None => must_surge(workload).into(),
+    }
+}
+
 /// Whether the `maxUnavailable` of a Deployment, which is rounded down, is 0.
 fn must_surge(workload: &Workload<'_>) -> bool {
     let strategy = &workload.object["spec"]["strategy"];
@@ -231,9 +239,9 @@ fn default_requests<'a>(ranges: impl Iterator<Item = &'a Value>) -> Amounts {
 }
 
 impl<'a> Demand<'a> {
-    /// Its pods during a rollout with a Deployment's default surge.
+    /// Its pods during a rollout, with at least a Deployment's default surge.
     pub(super) fn count_surging_pods(&self) -> u64 {
-        self.pods + self.pods.div_ceil(4)
+        self.pods + self.pods.div_ceil(4).max(self.surge.min(self.pods))
     }
 
     fn of_rules(rules: Vec<Rule>) -> Self {
@@ -263,7 +271,7 @@ impl<'a> Demand<'a> {
         demand.taints = taints.into_values().collect();
         (demand.name, demand.template) = (qualified(workload.object), Some(workload.template));
         demand.pods = workload.pods;
-        demand.must_surge = must_surge(workload);
+        demand.surge = count_surge(workload);
         demand.is_daemon = kind(workload.object) == "DaemonSet";
         demand.requests = requests(spec, defaults);
 
@@ -284,7 +292,9 @@ impl<'a> Demand<'a> {
         let for_spread = spread().find(is_by_node).map(|_| workload.pods.min(MAX_SPREAD));
         let for_affinity = avoided(workload, apart.iter().filter(is_by_node), neighbours);
         demand.alone = for_affinity.max(for_ports.unwrap_or(0));
-        demand.apart = demand.alone.max(for_spread.unwrap_or(0));
+        // Every pool gets one spare node anyway.
+        let for_surge = if demand.alone > 0 { demand.surge.saturating_sub(1) } else { 0 };
+        demand.apart = (demand.alone + for_surge).max(for_spread.unwrap_or(0));
         demand
     }
 }

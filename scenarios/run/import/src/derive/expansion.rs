@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::manifest::{Id, id, is_cluster_wide, is_custom, listed, qualified, template};
 use super::{Inert, Options};
 use crate::definitions::is_routing;
-use crate::operators::{Description, Fields, MADE_BY};
+use crate::operators::{Description, Fields, MADE_BY, UNREAD, Unread};
 use crate::value::{annotation, group, kind, name, namespace, put, text};
 
 /// Hooks whose objects exist while a release runs.
@@ -30,6 +30,7 @@ pub(super) struct Custom {
     /// The spec of the other object that its description reads.
     pub(super) related: Value,
     pub(super) made: Result<Vec<Value>, Box<Inert>>,
+    pub(super) unread: Unread,
 }
 
 impl Custom {
@@ -49,9 +50,10 @@ impl Expansion {
         for object in lasting.iter().filter(|it| is_custom(it)) {
             let description = options.operators.of_object(object).ok_or_else(|| Box::new(undescribed(object)));
             let mut related_spec = Value::Null;
+            let mut unread = Unread::default();
             let made = description.and_then(|description| {
                 let related = related(object, description, &known)?;
-                let fields = Fields { object, related };
+                let fields = Fields::new(object, related);
                 if let Some(why) = description.gap(fields) {
                     return Err(Inert { why, ..undescribed(object) }.into());
                 }
@@ -59,9 +61,10 @@ impl Expansion {
                 if description.related.as_ref().is_some_and(|it| it.replaced) {
                     replaced.insert(qualified(related));
                 }
+                unread = Unread::of(description, fields);
                 Ok(description.made(fields))
             });
-            custom.push(Custom { object: object.clone(), related: related_spec, made });
+            custom.push(Custom { object: object.clone(), related: related_spec, made, unread });
         }
 
         let built_in = lasting.into_iter().filter(|it| !is_custom(it) && !replaced.contains(&qualified(it))).collect();
@@ -102,7 +105,12 @@ impl Expansion {
         let served: BTreeSet<_> = definitions.map(|it| (text(&it["group"]), text(&it["names"]["kind"]))).collect();
 
         let mut added = Vec::new();
-        for Custom { object, made, .. } in self.custom {
+        for Custom { object, mut made, unread, .. } in self.custom {
+            if let Some(first) = made.iter_mut().flatten().next()
+                && let Some(names) = listed(unread.names)
+            {
+                put(first, &["metadata", "annotations", UNREAD], names);
+            }
             added.extend(made.into_iter().flatten());
             if is_routing(&object) || served.contains(&(group(text(&object["apiVersion"])), kind(&object))) {
                 added.push(object);
@@ -173,7 +181,7 @@ fn undescribed(object: &Value) -> Inert {
 
 /// `null` if the description reads no other object.
 fn related<'a>(object: &Value, of: &Description, known: &BTreeMap<Id<'_>, &'a Value>) -> Result<&'a Value, Box<Inert>> {
-    let fields = Fields { object, related: &Value::Null };
+    let fields = Fields::new(object, &Value::Null);
     let wanted = of.related.as_ref().and_then(|it| fields.fill_text(&it.kind).zip(fields.fill_text(&it.name)));
     let Some((kind, name)) = wanted else { return Ok(&Value::Null) };
 

@@ -101,6 +101,8 @@ pub struct Derived {
     /// Whether the manifests expect images on their nodes. If not, a change that does is likely an error.
     has_local_images: bool,
     pub inert: Vec<Inert>,
+    /// The names of those whose kind has a description.
+    pub uncovered: Vec<String>,
     pub assumed: Vec<String>,
 }
 
@@ -141,6 +143,8 @@ impl Derived {
 
         let inert =
             expansion.custom.iter().filter_map(|it| it.made.as_ref().err().map(|inert| Inert::clone(inert))).collect();
+        let described = expansion.custom.iter().filter(|it| options.operators.of_object(&it.object).is_some());
+        let uncovered = described.filter(|it| it.made.is_err()).map(|it| qualified(&it.object)).collect();
         let custom: Vec<Value> = expansion.custom.iter().map(|it| it.object.clone()).collect();
         let mut assumed = Vec::from_iter(expansion.stand_ins());
         let hooks = listed(expansion.hooks.iter().map(qualified));
@@ -189,6 +193,7 @@ impl Derived {
             custom,
             has_local_images,
             inert,
+            uncovered,
             assumed,
         }
     }

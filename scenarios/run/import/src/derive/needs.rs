@@ -17,11 +17,11 @@ pub(super) fn describe_needs(sides: &[Vec<Demand<'_>>]) -> Vec<String> {
     let mut all: Vec<(&Demand<'_>, bool, u64)> = Vec::new();
     for demand in workloads {
         match before.get(&demand.name) {
-            _ if !has_change => all.push((demand, demand.must_surge, 1)),
+            _ if !has_change => all.push((demand, demand.surge > 0, 1)),
             None => all.push((demand, false, demand.pods)),
             Some(old) if old.template != demand.template || old.pods < demand.pods => {
-                let surges = demand.must_surge && old.template != demand.template;
-                let more = demand.pods.saturating_sub(old.pods) + u64::from(surges);
+                let surges = demand.surge > 0 && old.template != demand.template;
+                let more = demand.pods.saturating_sub(old.pods) + if surges { demand.surge } else { 0 };
                 all.push((demand, surges, more.max(u64::from(old.requests != demand.requests))));
             }
             Some(_) => {}
@@ -30,8 +30,9 @@ pub(super) fn describe_needs(sides: &[Vec<Demand<'_>>]) -> Vec<String> {
     let subject =
         |demand: &Demand<'_>, surges: bool| format!("{}{}", if surges { "the rollout of " } else { "" }, demand.name);
 
-    let count_nodes =
-        |(demand, surges, _): &&(&Demand<'_>, bool, u64)| demand.alone + u64::from(*surges && demand.alone > 0);
+    let count_nodes = |(demand, surges, _): &&(&Demand<'_>, bool, u64)| {
+        demand.alone + if *surges && demand.alone > 0 { demand.surge } else { 0 }
+    };
     let widest = all.iter().rev().max_by_key(count_nodes).filter(|one| count_nodes(one) > 1).map(|one| {
         format!("{} needs {} nodes, as its pods cannot share one", subject(one.0, one.1), count_nodes(&one))
     });

@@ -204,7 +204,8 @@ fn needed_nodes(demands: &[&Demand<'_>], zones: u64) -> u64 {
             (demand.apart.max(1) + 1).div_ceil(allowed)
         }
     };
-    let for_number = demands.iter().map(|it| it.pods).sum::<u64>().div_ceil(PODS_PER_NODE * zones);
+    let for_number =
+        demands.iter().map(|it| it.pods + it.surge.saturating_sub(1)).sum::<u64>().div_ceil(PODS_PER_NODE * zones);
     demands.iter().map(in_each_zone).fold(for_number, u64::max).min(MAX_NODES / zones).max(1) * zones
 }
 

@@ -1,5 +1,6 @@
 //! A changed custom resource whose pods are in a saved cluster: its stand-in must take them over, not run beside them.
 
+use references::{Field, Manifest};
 use serde_json::{Value, json};
 
 use super::expansion::{Custom, Expansion, point_autoscalers_at_stand_ins};
@@ -16,6 +17,10 @@ const IMMUTABLE: [&str; 4] = ["selector", "serviceName", "podManagementPolicy", 
 /// Makes the stand-ins of a resource updates of the saved workloads. Pods without such a workload make it inert.
 pub(super) fn fit_to_saved(custom: &mut Custom, saved: &[Value]) {
     let Ok(made) = &mut custom.made else { return };
+    for autoscaler in made.iter_mut().filter(|it| kind(it) == "HorizontalPodAutoscaler") {
+        keep_external_metrics(autoscaler, saved);
+    }
+
     let mut has_own_pods = false;
     for workload in made.iter_mut().filter(|it| template(it).is_some()) {
         match saved.iter().find(|it| name(it) == name(workload) && id(it) == id(workload)) {
@@ -27,6 +32,20 @@ pub(super) fn fit_to_saved(custom: &mut Custom, saved: &[Value]) {
     if has_own_pods {
         let why = "only its operator could update its saved pods";
         custom.made = Err(Inert::new(&custom.object, why, "check the manifests without a dump, with --base").into());
+    }
+}
+
+/// The saved autoscaler shows what the real operator has made of the triggers that no description reads.
+fn keep_external_metrics(autoscaler: &mut Value, saved: &[Value]) {
+    let Some(existing) = saved.iter().find(|it| name(it) == name(autoscaler) && id(it) == id(autoscaler)) else {
+        return;
+    };
+    let is_external = |metric: &Field<'_>| metric.get("type").text() == "External";
+    let mut metrics = Vec::from_iter(Manifest(existing).get("spec.metrics").items().filter(is_external));
+    if !metrics.is_empty() {
+        metrics.extend(Manifest(autoscaler).get("spec.metrics").items().filter(|it| !is_external(it)));
+        let metrics = Value::from_iter(metrics.into_iter().map(|it| it.0.clone()));
+        put(autoscaler, &["spec", "metrics"], metrics);
     }
 }
 

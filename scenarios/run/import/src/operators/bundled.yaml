@@ -1,12 +1,39 @@
 # What operators make of their custom resources; docs/reference/operators.md explains the keys.
 # A row has only what decides where pods run, how many there are, and when they may be evicted.
+# The settings of the program in the pods are `harmless`, like the variables of any container.
 
-# Argo Rollouts: docs/features/specification.md. Steps, pauses and analyses are taken to pass.
+# Argo Rollouts: docs/features/specification.md, utils/replicaset/canary.go, utils/defaults/defaults.go.
+# A canary without traffic routing stays within maxSurge and maxUnavailable, as a rolling update does.
 Rollout.argoproj.io:
+  harmless:
+  - >-
+    spec.revisionHistoryLimit spec.rollbackWindow spec.analysis spec.progressDeadlineAbort spec.workloadRef.apiVersion
+    spec.strategy.*.*Service spec.strategy.*.abortScaleDownDelaySeconds spec.strategy.*.scaleDownDelayRevisionLimit
+    spec.strategy.*.*Metadata.annotations spec.strategy.canary.steps.pause.duration
+    spec.strategy.blueGreen.autoPromotionSeconds spec.strategy.blueGreen.previewReplicaCount
+  change_not_judged_if:
+  - spec.paused = true
+  - spec.strategy.blueGreen.antiAffinity.requiredDuringSchedulingIgnoredDuringExecution
+  - spec.strategy.canary.antiAffinity.requiredDuringSchedulingIgnoredDuringExecution
+  - spec.strategy.canary.replicaProgressThreshold
+  - spec.strategy.canary.steps.experiment
+  - [spec.strategy.canary.dynamicStableScale = true, spec.strategy.canary.steps.setCanaryScale]
+  - [spec.strategy.canary.dynamicStableScale = true, spec.strategy.canary.minPodsPerReplicaSet]
   related: {kind: "${spec.workloadRef.kind | Deployment}", name: "${spec.workloadRef.name}", replaced: true}
   makes:
   - apiVersion: apps/v1
     kind: Deployment
+    metadata:
+      annotations:
+        $merge:
+        - $if: spec.strategy.blueGreen | spec.strategy.canary.trafficRouting
+          derived.wavetank.dev/promotion: >-
+            {"delay":
+            ${spec.strategy.blueGreen.scaleDownDelaySeconds | spec.strategy.canary.scaleDownDelaySeconds | 30}}
+        - $if: [spec.strategy.canary.trafficRouting, spec.strategy.canary.dynamicStableScale = true]
+          derived.wavetank.dev/promotion: >-
+            {"weights": ${spec.strategy.canary.steps.setWeight | []},
+            "max_weight": ${spec.strategy.canary.trafficRouting.maxTrafficWeight | 100}}
     spec:
       replicas: ${spec.replicas}
       selector: ${spec.selector | related.spec.selector}
@@ -19,9 +46,19 @@ Rollout.argoproj.io:
           - {maxSurge: "${spec.strategy.canary.maxSurge}", maxUnavailable: "${spec.strategy.canary.maxUnavailable}"}
           - {$if: spec.strategy.blueGreen | spec.strategy.canary.trafficRouting, maxSurge: 100%, maxUnavailable: 0}
 
-# KEDA: keda.sh/docs/latest/reference/scaledobject-spec. A workload that may scale to zero is tried with one pod.
+# KEDA: apis/keda/v1alpha1/scaledobject_types.go, pkg/scalers/cpu_memory_scaler.go.
+# A workload that may scale to zero is tried with one pod.
 ScaledObject.keda.sh:
-  not_judged_if: metadata.annotations[autoscaling.keda.sh/paused-replicas]
+  harmless:
+  - >-
+    spec.pollingInterval spec.cooldownPeriod spec.initialCooldownPeriod spec.triggers.name
+    spec.triggers.useCachedMetrics spec.scaleTargetRef.envSourceContainerName
+  not_judged_if:
+  - metadata.annotations[autoscaling.keda.sh/paused-replicas]
+  - metadata.annotations[autoscaling.keda.sh/paused] = true
+  - metadata.annotations[autoscaling.keda.sh/paused-scale-in] = true
+  - metadata.annotations[autoscaling.keda.sh/paused-scale-out] = true
+  change_not_judged_if: [spec.minReplicaCount = 0, spec.idleReplicaCount]
   makes:
   - apiVersion: autoscaling/v2
     kind: HorizontalPodAutoscaler
@@ -37,10 +74,44 @@ ScaledObject.keda.sh:
         apiVersion: ${spec.scaleTargetRef.apiVersion | apps/v1}
         kind: ${spec.scaleTargetRef.kind | Deployment}
         name: ${spec.scaleTargetRef.name}
+      behavior: ${spec.advanced.horizontalPodAutoscalerConfig.behavior}
+      metrics:
+      - $each: spec.triggers
+        $if: [item.type = cpu, item.metricType | item.metadata.type]
+        $merge: &metric
+        - $if: "!item.metadata.containerName"
+          type: Resource
+          resource: &usage
+            name: ${item.type}
+            target:
+              type: ${item.metricType | item.metadata.type}
+              $merge:
+              - $if: item.metricType | item.metadata.type = Utilization
+                averageUtilization: {$number: "${item.metadata.value}"}
+              - $if: item.metricType | item.metadata.type = AverageValue
+                averageValue: ${item.metadata.value}
+        - $if: item.metadata.containerName
+          type: ContainerResource
+          containerResource: {$merge: *usage, container: "${item.metadata.containerName}"}
+      - $each: spec.triggers
+        $if: [item.type = memory, item.metricType | item.metadata.type]
+        $merge: *metric
+      # Without any metric, Kubernetes would scale by CPU.
+      - $if: [spec.triggers.type != cpu, spec.triggers.type != memory]
+        type: External
+        external:
+          metric: {name: "keda-${metadata.name}"}
+          target: {type: AverageValue, averageValue: "1"}
 
 # CloudNativePG: docs/src/{scheduling,kubernetes_upgrade}.md, pkg/specs/poddisruptionbudget.go. Its budgets and its
 # switchover together let one instance go at a time, and never the only one.
 Cluster.postgresql.cnpg.io:
+  harmless:
+  - >-
+    spec.description spec.logLevel spec.monitoring spec.backup spec.env spec.imagePullPolicy
+    spec.enableSuperuserAccess spec.bootstrap.initdb spec.managed.roles spec.postgresql.parameters
+    spec.postgresql.pg_* spec.postgresql.enableAlterSystem spec.postgresql.shared_preload_libraries
+    spec.inheritedMetadata.annotations spec.serviceAccountTemplate spec.replicationSlots spec.primaryUpdateMethod
   budget_yields: to-peer
   only_pods: [cnpg.io/instanceRole=primary, role=primary]
   restarts: true
@@ -99,6 +170,10 @@ Cluster.postgresql.cnpg.io:
       selector: {matchLabels: *instances}
 
 Pooler.postgresql.cnpg.io:
+  harmless:
+  - >-
+    spec.cluster.name spec.type spec.monitoring spec.pgbouncer.poolMode spec.pgbouncer.parameters
+    spec.pgbouncer.pg_hba spec.template.metadata.annotations
   makes:
   - apiVersion: apps/v1
     kind: Deployment
@@ -117,6 +192,11 @@ Pooler.postgresql.cnpg.io:
 
 # Strimzi: its API reference (PodDisruptionBudgetTemplate). One budget covers the pods of all pools.
 Kafka.kafka.strimzi.io:
+  harmless:
+  - >-
+    spec.*.config spec.*.version spec.*.metadataVersion spec.*.image spec.*.logging spec.*.jvmOptions
+    spec.*.jmxOptions spec.*.metricsConfig spec.*.template.*.metadata.annotations spec.kafka.authorization
+    spec.kafka.quotas spec.clusterCa spec.clientsCa spec.maintenanceTimeWindows
   needs: majority
   only_pods: &voters [strimzi.io/controller-role=true, app.kubernetes.io/name=zookeeper]
   restarts: true
@@ -187,6 +267,7 @@ Kafka.kafka.strimzi.io:
       selector: {matchLabels: *zookeeper}
 
 KafkaNodePool.kafka.strimzi.io:
+  harmless: [spec.jvmOptions, spec.template.*.metadata.annotations]
   needs: majority
   only_pods: *voters
   restarts: true
@@ -221,6 +302,10 @@ KafkaNodePool.kafka.strimzi.io:
       - {$if: spec.storage.type != ephemeral, metadata: {name: data}, spec: *disk}
 
 KafkaConnect.kafka.strimzi.io:
+  harmless:
+  - >-
+    spec.config spec.version spec.image spec.logging spec.jvmOptions spec.jmxOptions spec.metricsConfig spec.tracing
+    spec.groupId spec.*StorageTopic spec.template.*.metadata.annotations
   restarts: true
   makes:
   - apiVersion: apps/v1
@@ -257,6 +342,14 @@ StrimziPodSet.core.strimzi.io: {needs: majority, only_pods: *voters, not_judged_
 
 # The Prometheus operator: its API reference (podMetadata has the labels).
 Prometheus.monitoring.coreos.com:
+  harmless: &monitoring
+  - >-
+    spec.version spec.imagePullPolicy spec.log* spec.retention* spec.external* spec.routePrefix spec.*Interval
+    spec.scrape* spec.*Limit spec.enable* spec.*MonitorSelector spec.*NamespaceSelector spec.probeSelector
+    spec.ruleSelector spec.rules spec.alerting spec.alertmanagerConfigSelector spec.alertmanagerConfigMatcherStrategy
+    spec.remoteRead spec.remoteWrite spec.query* spec.tsdb spec.otlp spec.exemplars spec.walCompression
+    spec.disableCompaction spec.*ExternalLabelName spec.podMetadata.annotations spec.automountServiceAccountToken
+  change_not_judged_if: &unusual [spec.paused = true, spec.hostNetwork = true, spec.listenLocal = true]
   restarts: true
   not_judged_if: spec.shards | 1 != 1
   makes:
@@ -292,6 +385,8 @@ Prometheus.monitoring.coreos.com:
       - {$if: spec.storage.volumeClaimTemplate, metadata: {name: data}, spec: *disk}
 
 Alertmanager.monitoring.coreos.com:
+  harmless: *monitoring
+  change_not_judged_if: *unusual
   restarts: true
   makes:
   - apiVersion: apps/v1
@@ -318,6 +413,8 @@ Alertmanager.monitoring.coreos.com:
       volumeClaimTemplates: *storage
 
 ThanosRuler.monitoring.coreos.com:
+  harmless: *monitoring
+  change_not_judged_if: *unusual
   restarts: true
   makes:
   - apiVersion: apps/v1
@@ -344,21 +441,28 @@ ThanosRuler.monitoring.coreos.com:
       volumeClaimTemplates: *storage
 
 # cert-manager and External Secrets: their API references (CertificateSpec, ExternalSecretTarget).
-Certificate.cert-manager.io: {secret: "${spec.secretName}"}
+# The other fields of these kinds say where the values of a Secret come from, and no simulated program reads those.
+Certificate.cert-manager.io: {secret: "${spec.secretName}", harmless: [spec]}
 ExternalSecret.external-secrets.io:
+  harmless:
+  - >-
+    spec.refresh* spec.secretStoreRef spec.data spec.dataFrom spec.target.template spec.target.deletionPolicy
+    spec.target.immutable
+  change_not_judged_if: spec.target.creationPolicy = None
   secret: ${spec.target.name | metadata.name}
   secret_keys: spec.data.secretKey
   secret_keys_if: ["!spec.dataFrom", "!spec.target.template", spec.target.creationPolicy | Owner = Owner]
 
 SealedSecret.bitnami.com:
+  harmless: [spec.template]
   secret: ${metadata.name}
   secret_keys: spec.encryptedData
   secret_keys_if: ["!spec.template.data", "!spec.template.metadata.annotations[sealedsecrets.bitnami.com/patch]"]
-OnePasswordItem.onepassword.com KafkaUser.kafka.strimzi.io: {secret: "${metadata.name}"}
+OnePasswordItem.onepassword.com KafkaUser.kafka.strimzi.io: {secret: "${metadata.name}", harmless: [spec]}
 ? >-
   VaultStaticSecret.secrets.hashicorp.com VaultDynamicSecret.secrets.hashicorp.com
   VaultPKISecret.secrets.hashicorp.com
-: {secret: "${spec.destination.name}"}
+: {secret: "${spec.destination.name}", harmless: [spec]}
 Bundle.trust.cert-manager.io: {}
 
 # Longhorn's default drain policy, if no volume has its last replica on the node.

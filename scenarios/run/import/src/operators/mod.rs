@@ -4,6 +4,7 @@
 //! the operator would make.
 
 mod template;
+mod unread;
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -16,6 +17,7 @@ use serde_json::{Value, json};
 
 pub(crate) use self::template::Fields;
 use self::template::{as_text, first_error, one_or_many};
+pub(crate) use self::unread::Unread;
 use crate::secrets::replacement;
 use crate::value::{group, kind, map, name, namespace, put, text};
 
@@ -23,6 +25,8 @@ use crate::value::{group, kind, map, name, namespace, put, text};
 pub const MADE_BY: &str = "wavetank.dev/made-by";
 /// Annotation of a made Secret whose custom resource is a hook.
 pub const MADE_BY_HOOK: &str = "derived.wavetank.dev/made-by-hook";
+/// Annotation of a made object with the fields of its custom resource that are not simulated.
+pub const UNREAD: &str = "derived.wavetank.dev/unread";
 const SYNC_WAVE: &str = "argocd.argoproj.io/sync-wave";
 /// Annotation with the pods that a workload needs.
 pub const NEEDS: &str = "wavetank.dev/needs";
@@ -52,7 +56,9 @@ pub struct Description {
     pub budget_yields: Option<Yields>,
     only_pods: Vec<String>,
     pub(crate) restarts: bool,
+    harmless: Vec<String>,
     not_judged_if: Value,
+    change_not_judged_if: Value,
     pub(crate) change_not_judged: Option<String>,
     pub(crate) change_note: Option<String>,
     pub(crate) references: Vec<Reference>,
@@ -124,7 +130,10 @@ impl Description {
             return Err(DescriptionError::Name(format!("\"{kind}\"")));
         }
         let read = Description::deserialize(row).map_err(|error| DescriptionError::Field(kind.to_owned(), error))?;
-        if let Some(text) = first_error(&json!([row, {"$if": read.not_judged_if}, {"$if": read.secret_keys_if}])) {
+        let conditions =
+            one_or_many(&read.change_not_judged_if).iter().chain([&read.not_judged_if, &read.secret_keys_if]);
+        let conditions = Value::from_iter(conditions.map(|it| json!({"$if": it})));
+        if let Some(text) = first_error(&json!([row, conditions])) {
             return Err(DescriptionError::Expression(kind.to_owned(), text));
         }
 
@@ -132,7 +141,9 @@ impl Description {
         let is_amount = needs == "majority" || needs.trim_end_matches('%').parse::<u32>().is_ok_and(|it| it > 0);
         let is_count = read.pods.is_u64() || text(&read.pods).starts_with("${");
         let is_built_in = |made: &Value| crate::built_in(text(&made["apiVersion"]), text(&made["kind"])).is_some();
+        let is_in_spec = |path: &String| path == "spec" || path.starts_with("spec.");
         let checks = [
+            (read.harmless.iter().all(is_in_spec), "harmless", "a list of fields such as \"spec.logLevel\""),
             (read.needs.is_null() || is_amount, "needs", "a number, a percentage or \"majority\""),
             (read.pods.is_null() || is_count, "pods", "a number, or a field such as \"${spec.replicas | 1}\""),
             (read.makes.iter().all(is_built_in), "makes", "a list of manifests with a built-in apiVersion and kind"),
@@ -171,8 +182,8 @@ impl Description {
         let secret = secret.map(|name| self.make_secret(&name, fields));
         let pods = fields.fill(&self.pods).map(|count| plain_pods(source, &count));
 
-        let mut all: Vec<Value> =
-            self.makes.iter().filter_map(|it| fields.fill(it)).chain(secret).chain(pods).collect();
+        let filled = self.makes.iter().filter_map(|it| fields.fill(it)).flat_map(|it| one_or_many(&it).to_vec());
+        let mut all: Vec<Value> = filled.chain(secret).chain(pods).collect();
         for made in &mut all {
             if name(made).is_empty() {
                 put(made, &["metadata", "name"], name(source));

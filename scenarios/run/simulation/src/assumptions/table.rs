@@ -19,7 +19,7 @@ pub(super) fn row(kind: AssumptionKind) -> &'static Row {
 }
 
 /// In the order of [`AssumptionKind`].
-pub(super) const ROWS: [Row; AssumptionKind::LocalImage as usize + 1] = [
+pub(super) const ROWS: [Row; AssumptionKind::OperatorField as usize + 1] = [
     Row {
         kind: AssumptionKind::UnknownImage,
         id: "unknown-image",
@@ -581,6 +581,16 @@ pub(super) const ROWS: [Row; AssumptionKind::LocalImage as usize + 1] = [
         what: "the image {subject} is not really built or copied",
         assumed: "it is assumed to be {detail}",
         setting: None,
+    },
+    Row {
+        kind: AssumptionKind::OperatorField,
+        id: "operator-field",
+        when: "A custom resource has a field that the [description of its operator](operators.md) neither reads nor \
+               declares harmless, or the description does not cover the resource.",
+        then: "The field or the resource has no effect.",
+        what: "{object} is simulated without {detail}",
+        assumed: "that is assumed to make no difference",
+        setting: Some("`operators` in wavetank.toml"),
     },
 ];
 

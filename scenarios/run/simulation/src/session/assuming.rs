@@ -2,9 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use wavetank_engine::assumption::object_name;
-use wavetank_engine::objects::{Kind, Uid, json};
+use import::operators::{MADE_BY, UNREAD};
+use references::Manifest;
+use serde_json::Value;
+use wavetank_engine::assumption::{AssumptionKind, object_name};
+use wavetank_engine::objects::{Key, Kind, Uid, json};
 use wavetank_engine::process::Process;
+use wavetank_reports::account::Subject;
 
 use super::process::Program;
 use super::{ProcessId, Session};
@@ -72,6 +76,18 @@ impl Session {
             if !saved.contains(&meta.uid) && owners.insert(meta.controller().map_or(meta.uid, |owner| owner.uid)) {
                 self.note_ignored(ignored::of("pods", &object_name(Kind::Pod, &pod.key()), &json::to_json(&pod)));
             }
+        }
+    }
+
+    /// Notes what these manifests leave out of the custom resources for which they stand in.
+    #[doc(hidden)]
+    pub fn note_unread_fields<'a>(&mut self, manifests: impl IntoIterator<Item = &'a Value>) {
+        for made in manifests.into_iter().map(Manifest).filter(|it| it.annotation(UNREAD).is_set()) {
+            let Some((kind, name)) = made.annotation(MADE_BY).text().split_once('/') else { continue };
+            let resource = Subject::new(kind, &Key::new(made.namespace(), name));
+            let report = AssumptionKind::OperatorField.about(resource.to_string());
+            // The world would report it only once, and the answer about a change leaves out what came before.
+            self.assuming.new.push(report.detail(made.annotation(UNREAD).text()).into());
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use objects::promotion::Promotion;
 use serde_json::Value;
 use wavetank_engine::objects::{Object, json};
 use wavetank_reports::account::{RolloutState, Workload};
@@ -43,10 +44,9 @@ impl Settling {
         }
 
         for (index, workload) in session.observer.account.workloads.iter().enumerate() {
-            let Some((reached, object)) = under_way(workload).zip(session.observer.owners[index].object.as_ref())
-            else {
-                continue;
-            };
+            let Some(object) = &session.observer.owners[index].object else { continue };
+            end = end.max(find_end_of_stable_pods(workload, object).unwrap_or(0));
+            let Some(reached) = under_way(workload) else { continue };
 
             let first = || Progress { best: reached, at: self.began, patience: patience(object) };
             let progress = self.rollouts.entry(index).or_insert_with(first);
@@ -58,6 +58,16 @@ impl Settling {
         }
         (now < end).then(|| end.min(now + LOOK))
     }
+}
+
+/// When the pods have gone that an Argo Rollout keeps after it is complete. They would hide what the new ones lack.
+fn find_end_of_stable_pods(workload: &Workload, object: &Object) -> Option<Nanos> {
+    let promotion = Promotion::read(object.meta().annotation(Promotion::ANNOTATION))?;
+    let changes = workload.rollout.changes();
+    let template = changes.last()?.1.template_changes;
+    let (at, _) =
+        changes.iter().find(|(_, it)| it.template_changes == template && it.state == RolloutState::Complete)?;
+    (template > 0).then(|| at + (Nanos::from(promotion.delay) * SECOND).min(MAX_PATIENCE) + 2 * LOOK)
 }
 
 /// The updated and the available pods of a workload that has got new pods, and is not complete.

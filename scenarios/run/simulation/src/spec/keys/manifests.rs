@@ -109,6 +109,18 @@ pub const OPERATOR: &[Key] = &[
          `replaced` to true, the objects that the operator creates take the place of that object",
     ),
     key(
+        "harmless",
+        "[\"spec.logLevel\"]",
+        "the fields that do not affect whether pods run. Any other field that the description does not read \
+         [is reported](operators.md#fields-that-are-not-simulated)",
+    ),
+    key(
+        "change_not_judged_if",
+        "\"spec.paused = true\"",
+        "a condition, or a list of conditions. If any of them is true, its field counts as not simulated, and every \
+         change to the objects that the operator creates is \"not judged\"",
+    ),
+    key(
         "not_judged_if",
         "\"spec.shards\"",
         "a condition on the custom resource, or a list of conditions. If any of them is true, wavetank reports the \
