@@ -275,7 +275,9 @@ fn ask(args: &WhatIfArgs, cluster: &Cluster, asked: &Asked, before: Option<&str>
         let own = if is_harmful { format!(". Its own verdict: {}", summary(&own)) } else { String::new() };
         assumed.insert(0, format!("the patch was made 10 minutes before the question{own}"));
     } else if asked.is_change {
-        forks = Fork::all_after(&forks, SETTLE)?.1;
+        let runs;
+        (runs, forks) = Fork::all_after(&forks, SETTLE)?;
+        assumptions.extend(runs.iter().flat_map(|ran| ran.assumptions.all()).filter(|it| it.is_of_operator()).cloned());
     }
     let answer = Answer::of(asked, &forks, meter)?;
     let has_all_seeds = answer.by_seed.len() == forks.len();

@@ -52,7 +52,8 @@ impl BothSides {
         // The cluster after the change is the same for all seeds too.
         let (made, new) = old.make_change(&asked)?;
         let failure = Failure { kind: Kind::Change, question: "the change".to_owned() };
-        let making = Tried::of(failure, asked, std::slice::from_ref(&old), vec![made]);
+        let mut making = Tried::of(failure, asked, std::slice::from_ref(&old), vec![made]);
+        making.assumptions.extend(settled.assumptions.all().iter().filter(|it| it.is_of_operator()).cloned());
 
         // A custom resource can go wrong although the simulated cluster does not store it.
         let mut objects = plan.list_objects();

@@ -221,6 +221,13 @@ fn coverage(survey: &Survey, change: Option<&Comparison>) -> Coverage {
     survey.all().filter(is_usual).for_each(|tried| coverage.add(&tried.verdict.coverage));
     let Some(change) = change else { return coverage };
 
+    // A failure may need an instance type that wavetank lacks. That is not about the change if the base needs it too.
+    let before = change.before.failures.iter().flat_map(|tried| &tried.verdict.coverage.not_judged);
+    let old_gaps = BTreeSet::from_iter(before.filter(|one| one.is_changed).map(|one| &one.who));
+    for one in &mut coverage.not_judged {
+        one.is_changed &= !old_gaps.contains(&one.who) || change.objects.contains(&one.who);
+    }
+
     // Of an object that the change creates, only the run that made it can tell: it may have been refused in the base.
     let total = coverage.total();
     coverage.not_judged.retain(|one| one.is_changed || !change.created.contains(&one.who));

@@ -57,6 +57,12 @@ impl Assumption {
         self.id == FIELD || self.id == KIND
     }
 
+    /// Whether it is about a custom resource. That is noted once at the start, and holds for every later answer.
+    #[doc(hidden)]
+    pub fn is_of_operator(&self) -> bool {
+        self.id == table::row(wavetank_engine::assumption::AssumptionKind::OperatorField).id
+    }
+
     fn shown(&self) -> usize {
         if self.is_of_manifest() { SHOWN_OF_MANIFESTS } else { SHOWN }
     }
