@@ -136,6 +136,9 @@ changes:
 - {name: a missing path, base: [plain, flux], edits: [&path [cluster/apps.yaml, ./apps, ./app]]}
 - {name: its repair, base: [plain, flux], edits: [*path], repair: true}
 - {name: a missing path under Argo CD, base: [plain, argo], edits: [[cluster/apps.yaml, "path: apps", "path: app"]]}
+- name: a file that overrides the source of an Application
+  base: [plain, kustomize, argo]
+  edits: [[apps/.argocd-source-apps.yaml, "", "{path: ignored, kustomize: {replicas: [{name: web, count: 0}]}}"]]
 - {name: another repository, base: [plain, argo], edits: [[cluster/apps.yaml, 'fleet", path: apps', 'b", path: b']]}
 - name: a chart at an OCI address
   base: [plain, oci]

@@ -1,7 +1,7 @@
 //! What an Application of Argo CD deploys.
 //!
 //! Models: Argo CD's user guide: Helm, Kustomize, Directory, OCI, Multiple Sources, Build Environment.
-//! Left out, with an error: most plugins, Jsonnet, `fileParameters`, `.argocd-source.yaml`.
+//! Left out, with an error: most plugins, Jsonnet, `fileParameters`.
 
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -67,11 +67,7 @@ fn of_source(following: &mut Following<'_>, source: &Value) -> Result<Rendered, 
     }
 
     let folder = locate(following, source, or(text(source, "/path"), "."))?;
-    let overrides =
-        [".argocd-source.yaml".to_owned(), format!(".argocd-source-{}.yaml", name(&following.object.value))];
-    if let Some(file) = overrides.iter().find(|file| following.tree.files.has(&folder.join(file))) {
-        return unsupported(following.tree, &folder, file);
-    }
+    let source = &merge_overrides(following, source, &folder)?;
 
     let has_kustomization = kustomization_in(following.tree, &folder).is_some();
     if source["plugin"].is_object() {
@@ -98,6 +94,25 @@ fn of_source(following: &mut Following<'_>, source: &Value) -> Result<Rendered, 
     } else {
         directory(following.tree, &folder, &source["directory"])
     }
+}
+
+/// The source with the settings of the files in its folder, which Argo CD Image Updater writes.
+///
+/// Models: argo-cd reposerver/repository/repository.go (mergeSourceParameters).
+fn merge_overrides(following: &mut Following<'_>, source: &Value, folder: &Path) -> Result<Value, RenderError> {
+    let tree = &mut *following.tree;
+    let mut merged = source.clone();
+    for file in [".argocd-source.yaml".to_owned(), format!(".argocd-source-{}.yaml", name(&following.object.value))] {
+        let path = folder.join(file);
+        if !tree.files.has_file(&path) {
+            continue;
+        }
+        let mut patch = api::yaml_document(&tree.text(&path, Role::File)?).map_err(|why| tree.reject(&path, why))?;
+        let Some(fields) = patch.as_object_mut() else { return Err(tree.error(&path, "it has no map of settings")) };
+        fields.retain(|key, _| !["chart", "path", "repoURL", "targetRevision"].contains(&key.as_str()));
+        objects::patch::merge(&mut merged, &patch);
+    }
+    Ok(merged)
 }
 
 /// The chart that a source names in a chart repository, or as the root of an OCI artifact.
