@@ -142,7 +142,16 @@ fn find_outage_of_service(inventory: &Inventory, service: &Group, courses: &[Cou
     // A new Service has no clients yet, unless a route sends them there.
     let has_clients = inventory.causes.before.originals.contains_key(&(Kind::Service, service.who.key()))
         || courses.iter().any(|course| course.port.entrance.kind == EntranceKind::Balancer);
-    if !has_clients || longest.sum < BETWEEN_WRITES || !paths::may_differ(inventory) {
+    // A Service whose workload never ran may have led to the pod of a Job with the same labels.
+    let has_run = |who: &&Subject| {
+        let mut steps = inventory.followed.get(*who).into_iter().flat_map(|followed| &followed.steps);
+        who.kind != "Job" && steps.any(|(_, _, available)| *available > 0)
+    };
+    if !has_clients
+        || !service.members.iter().any(has_run)
+        || longest.sum < BETWEEN_WRITES
+        || !paths::may_differ(inventory)
+    {
         return None;
     }
     Some(longest.finding(&service.who, Effect::Down, vec![Reason::Selector { selector: service.selector.to_string() }]))
