@@ -11,6 +11,9 @@ const IN_EVERY_CLUSTER: [(&str, &str); 3] = [
     ("PriorityClass", "system-node-critical"),
 ];
 
+/// Marks a Secret whose keys are not known, and that has got those which pods read.
+pub const GUESSED_KEYS: &str = "derived.wavetank.dev/guessed-keys";
+
 pub struct Graph<'a> {
     manifests: Vec<Manifest<'a>>,
     /// A later manifest replaces an earlier one. Custom resources are also listed without their namespace, because a
@@ -108,7 +111,9 @@ impl<'a> Need<'a> {
             _ => &["data", "stringData", "binaryData"],
         };
         let has_key = |key: &str| maps.iter().any(|map| target.get(map).0.get(key).is_some());
-        if let Some(key) = self.keys.iter().find(|key| !has_key(key.text())) {
+        let has_data = maps.iter().any(|map| target.get(map).entries().next().is_some());
+        let are_keys_known = self.usage.is_of_pods() || has_data && !target.annotation(GUESSED_KEYS).is_set();
+        if are_keys_known && let Some(key) = self.keys.iter().find(|key| !has_key(key.text())) {
             return Some(Lack::Key(*key));
         }
 

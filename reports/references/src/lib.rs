@@ -23,7 +23,7 @@ mod rows;
 
 pub use self::comparison::{Evidence, NewlyUnmet, find_newly_unmet};
 pub use self::field::{Field, FieldPath, Step};
-pub use self::graph::{Graph, Lack, Link};
+pub use self::graph::{GUESSED_KEYS, Graph, Lack, Link};
 pub use self::lines::{find_line, has_key};
 pub use self::manifest::{ASSUMED, Manifest, ObjectId, ObjectName, find_built_in, is_custom_group};
 pub use self::need::{Need, Usage};

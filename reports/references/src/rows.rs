@@ -24,6 +24,7 @@ pub struct Reference {
     pub field: String,
     kind: String,
     port: Option<String>,
+    key: Option<String>,
     #[serde(default)]
     is_host: bool,
     #[serde(default)]
@@ -59,6 +60,7 @@ impl Reference {
             let namespace = reference.get("namespace").text_or(manifest.namespace());
             for mut need in parent.find_all(key).into_iter().filter_map(|name| self.read_name(kind, namespace, name)) {
                 need.port = self.port.as_ref().map_or(Field::UNSET, |keys| parent.get(keys));
+                need.keys.extend(self.key.iter().flat_map(|keys| parent.find_all(keys)));
                 needs.push(need);
             }
         }

@@ -91,6 +91,45 @@ parts:
     spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 
 needs:
+  - name: a misspelt IngressClass, where another folder has the right one
+    before: &edge
+      app/kustomization.yaml: "resources: [web.yaml, front.yaml]"
+      app/front.yaml: |
+        apiVersion: networking.k8s.io/v1
+        kind: Ingress
+        metadata: {name: front}
+        spec:
+          ingressClassName: public
+          defaultBackend: {service: {name: web, port: {number: 80}}}
+      edge/kustomization.yaml: "{namespace: edge, resources: [class.yaml, settings.yaml]}"
+      edge/class.yaml: "{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: public}, spec: {controller: example.com/edge}}"
+      edge/settings.yaml: "{apiVersion: v1, kind: ConfigMap, metadata: {name: edge}}"
+    after: {app/front.yaml: {public: pubilc}}
+  - name: a deleted IngressClass that another folder names
+    before: *edge
+    after: {edge/kustomization.yaml: {"class.yaml, ": ""}, edge/class.yaml: null}
+  - name: a monitor names a key that its Secret lacks
+    before: &monitor
+      app/login.yaml: "{apiVersion: v1, kind: Secret, metadata: {name: login}, stringData: {user: a}}"
+      app/monitor.yaml: |
+        apiVersion: monitoring.coreos.com/v1
+        kind: ServiceMonitor
+        metadata: {name: web}
+        spec: {endpoints: [{basicAuth: {username: {name: login, key: user}}}]}
+    after: {app/monitor.yaml: {"key: user": "key: name"}}
+  - name: the same with a Secret that something else fills
+    before:
+      <<: *monitor
+      app/login.yaml: "{apiVersion: v1, kind: Secret, metadata: {name: login}}"
+      app/web.yaml: {"value: calm": "valueFrom: {secretKeyRef: {name: login, key: user}}"}
+    after: {app/monitor.yaml: {"key: user": "key: name"}}
+  - name: a Service whose workload never ran also selects the pods of a CronJob
+    before:
+      app/web.yaml: {"value: calm": "valueFrom: {configMapKeyRef: {name: absent, key: mode}}"}
+      app/tick.yaml: |
+        {apiVersion: batch/v1, kind: CronJob, metadata: {name: tick}, spec: {schedule: "*/4 * * * *", jobTemplate: {spec: {template:
+          {metadata: {labels: {app: web}}, spec: {restartPolicy: Never, containers: [{name: a, image: shop/tick}]}}}}}}
+    after: {app/reader.yaml: "{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: reader}}"}
   - name: a VirtualService names a missing Service
     before: {mesh.yaml: *mesh}
     after: {mesh.yaml: {"host: web": "host: wbe.default.svc.cluster.local"}}

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use objects::Kind;
-use references::{ASSUMED, Graph, Manifest};
+use references::{ASSUMED, GUESSED_KEYS, Graph, Manifest};
 use serde_json::Value;
 
 use super::manifest::{Id, id, is_custom};
@@ -53,6 +53,7 @@ pub(super) fn fill_empty_secrets(manifests: &mut [Value]) {
     for secret in manifests.iter_mut().filter(|it| kind(it) == "Secret" && !has_data(it)) {
         if let Some(data) = wanted.get(&id(secret)).map(|data| (*data).clone()) {
             secret["data"] = data;
+            put(secret, &["metadata", "annotations", GUESSED_KEYS], "true");
         }
     }
 }

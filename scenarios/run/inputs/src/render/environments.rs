@@ -10,6 +10,7 @@ use super::definitions::add_custom_resources;
 use super::error::RenderError;
 use super::failures;
 use super::instructions::list_uninterpreted;
+use super::linked_units::list_linked;
 use super::rendered::{Object, Rendered, Unrendered, or};
 use super::tree::{Tree, digest};
 
@@ -74,7 +75,7 @@ pub(super) fn first(units: Vec<Unit>) -> Rendered {
     pack(&paired(Vec::new(), units), &[], 1).swap_remove(0).after
 }
 
-/// The environments that a change touches, with the unchanged units in their namespaces. Without a change, the first.
+/// The environments that a change touches, with the unchanged units that it concerns. Without a change, the first.
 pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, mut after: Vec<Unit>) -> Vec<Compared> {
     add_custom_resources(tree, &Vec::from_iter(before.iter().map(|unit| &unit.rendered)), None, &mut after);
     let mut units = paired(before, after);
@@ -83,7 +84,10 @@ pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, mut after: Vec<Unit>) 
     // An object of Flux or Argo CD may have become invalid, and still deploy the same.
     let custom = Vec::from_iter(same.iter_mut().flat_map(|unit| unit.after.custom.drain(..)));
     if !changed.is_empty() {
-        same.retain(is_near(&Vec::from_iter(&changed)));
+        let linked = list_linked(&changed, &same);
+        let is_near = is_near(&Vec::from_iter(&changed));
+        let concerned = same.into_iter().enumerate().filter(|(place, unit)| linked.contains(place) || is_near(unit));
+        same = concerned.map(|(_, unit)| unit).collect();
     }
     // A budget or a quota on its own matters in each environment that it fits.
     if changed.iter().any(|unit| objects(unit).next().is_some() && !objects(unit).any(Object::has_pods)) {

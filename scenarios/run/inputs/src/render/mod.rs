@@ -34,6 +34,7 @@ mod helm_failure;
 mod instructions;
 mod kustomize;
 mod layers;
+mod linked_units;
 mod options;
 mod parsed;
 mod pinning;

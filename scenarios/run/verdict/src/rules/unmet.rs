@@ -37,7 +37,7 @@ pub(super) fn judge_needs(inventory: &Inventory, findings: &[Finding]) -> Result
         } else if need.is_assumed || is_only_named(need) && may_be_in_unjudged(inventory, need) {
             assumed.entry(who).or_default().insert(target);
         } else if is_left_to_rule(inventory, need) && !is_still_stored(inventory, need) && failed.insert(who.clone()) {
-            let noun = if need.usage.is_of_pods() { "key" } else { "port" };
+            let noun = if need.target.kind == "Service" { "port" } else { "key" };
             let part = need.part.as_ref().map(|name| format!("{noun} {name}"));
             let effect = Effect::UnmetNeed { target, part, field: need.field.to_string() };
             results.findings.push(Finding::lasting(&who, effect, Vec::new()));
