@@ -14,10 +14,10 @@ use what_if::error::AnswerError;
 
 use crate::causes::cause;
 use crate::plan::Kind;
-use crate::races::{Repeats, may_be_race};
+use crate::races::{Repeats, list_fuller, may_be_race};
 use crate::severity::{Severity, holds_up};
 use crate::side::{Found, Side};
-use crate::survey::Survey;
+use crate::survey::{Survey, competes_for_room};
 
 #[derive(Clone, Default, Serialize)]
 #[non_exhaustive]
@@ -158,11 +158,13 @@ impl Comparison {
     ) -> Result<(), AnswerError> {
         let before = old.side;
         let after = new.side;
+        let broken = self.list_broken();
         for Novel { found, other_name, is_in_doubt } in list_novel(after, before, old_names) {
             let finding = found.finding();
             let who = &finding.who;
             let kind = found.tried.failure.kind;
-            if self.has_own(finding, kind) || before.workloads.contains(who) && !after.workloads.contains(who) {
+            let is_deleted = before.workloads.contains(who) && !after.workloads.contains(who);
+            if is_deleted || self.has_own(finding, kind) || found.needs_bad_luck() && broken.contains(who) {
                 continue;
             }
             if let Some(replaced) = before.find_replaced(other_name, found, after) {
@@ -198,6 +200,8 @@ impl Comparison {
     ) -> Result<(), AnswerError> {
         let before = old.side;
         let after = new.side;
+        let broken = self.list_broken();
+        let harmed = BTreeSet::from_iter(self.worse.iter().map(|one| one.who.clone()));
         let mut decided = BTreeSet::new();
         for one in self.worse.iter().chain(&self.accepted).chain(&self.added) {
             decided.extend(one.kinds.iter().map(|kind| (one.who.clone(), *kind)));
@@ -208,11 +212,14 @@ impl Comparison {
             let kind = found.tried.failure.kind;
             // A workload that is deleted, broken or scaled to zero is no better for having no pods to lose.
             let is_gone = before.workloads.contains(&finding.who) && !after.workloads.contains(who)
+                || broken.contains(who)
                 || after.was_untried(who, kind)
                 || finding.has_gap() && !after.weak_ports.contains_key(who);
             let others = after.list_comparable(who, found.experiment(), finding);
             let is_as_bad = others.iter().any(|one| Severity::of(one.finding()) >= Severity::of(finding));
-            if is_gone || is_as_bad && !finding.has_gap() || !decided.insert((who.clone(), kind)) {
+            // Pods that the change ties to one node cannot be crowded on another.
+            let is_forced = found.needs_bad_luck() && harmed.contains(who);
+            if is_gone || is_forced || is_as_bad && !finding.has_gap() || !decided.insert((who.clone(), kind)) {
                 continue;
             }
             if !is_in_doubt || !old.is_chance(found, new, who)? {
@@ -221,6 +228,11 @@ impl Comparison {
             }
         }
         Ok(())
+    }
+
+    /// The objects that do not recover from the change itself.
+    fn list_broken(&self) -> BTreeSet<Subject> {
+        self.own_harm().filter(|one| one.worst.until_end).map(|one| one.worst.who.clone()).collect()
     }
 
     pub(crate) fn helps(&self) -> bool {
@@ -309,6 +321,7 @@ struct Novel<'a> {
 /// The worst finding of each workload, cause and kind of failure that the `other` side does not show.
 fn list_novel<'a>(side: &Side<'a>, other: &Side<'_>, names: &Names<'a>) -> Vec<Novel<'a>> {
     let omitted = &side.survey.plan.omitted_singles() | &other.survey.plan.omitted_singles();
+    let fuller = list_fuller(side, other);
     let mut all = Vec::new();
     let mut seen = BTreeSet::new();
     let mut kinds = BTreeSet::new();
@@ -318,20 +331,24 @@ fn list_novel<'a>(side: &Side<'a>, other: &Side<'_>, names: &Names<'a>) -> Vec<N
         let kind = found.tried.failure.kind;
         let other_name = names.get(&finding.who).copied().unwrap_or(&finding.who);
         let is_omitted = matches!(kind, Kind::Node | Kind::Drain) && omitted.contains(&finding.who);
-        if is_omitted || other.cannot_compare(other_name, found) || other.shows(other_name, found, side) {
+        // Each failure has its own race for room.
+        let race = competes_for_room(finding).then_some(&*found.tried.failure.question);
+        let is_shown = other.shows(other_name, found, side) && !race.is_some_and(|it| fuller.contains(it));
+        if is_omitted || is_shown || other.cannot_compare(other_name, found) {
             continue;
         }
         // The trials come first, and have named the missing protection.
         let has_trial = |trial| kinds.contains(&(&finding.who, trial));
         let is_evicted = matches!(kind, Kind::Drain | Kind::Upgrade);
-        if found.tried.is_crowded && (has_trial(Kind::Crowding) || is_evicted && has_trial(Kind::MassDrain)) {
+        let is_named = kind != Kind::Zone && has_trial(Kind::Crowding) || is_evicted && has_trial(Kind::MassDrain);
+        if found.tried.is_crowded && is_named {
             continue;
         }
         kinds.insert((&finding.who, kind));
         if !may_be_race(found, other) {
             certain.insert((&finding.who, finding.name));
         }
-        if seen.insert((&finding.who, finding.name, Severity::of(finding), kind)) {
+        if seen.insert((&finding.who, finding.name, Severity::of(finding), kind, race)) {
             all.push((found, other_name));
         }
     }

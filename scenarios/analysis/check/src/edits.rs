@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use change::Change;
 use change::manifest::subject;
+use objects::promotion::Promotion;
 use references::{Field, FieldPath, Manifest, Step};
 use serde::Serialize;
 use serde_json::Value;
@@ -122,6 +123,10 @@ impl<'a> Difference<'a> {
     pub fn describe(&self, places: &Places, lines: &ChangedLines<'_>) -> Edit {
         let who = &self.who;
         let keys = self.path.list_keys();
+        if keys.last() == Some(&Promotion::ANNOTATION) {
+            let clues = Clues { keys: vec!["spec", "strategy"], ..Clues::default() };
+            return Edit::locate(who, format!("edits {}", name_field(who, &clues.keys)), clues, places, lines);
+        }
         let is_private = keys.iter().any(|key| PRIVATE.contains(key)) || !QUOTED.contains(&&*who.kind);
         let quote = |value: &Value| {
             let text = value.to_string();

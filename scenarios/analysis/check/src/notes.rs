@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
-use verdict::{Finding, Note, NoteKind};
+use verdict::{Finding, FindingName, Note, NoteKind};
 
 use crate::comparison::Comparison;
 use crate::places::{Place, Places};
@@ -28,7 +28,9 @@ pub(crate) fn list(change: &Comparison, places: &Places) -> Vec<NoteEntry> {
         NoteEntry { note: note.clone(), place: places.of(&note.who, &[]), mattered_in: later.or_else(at_once) }
     };
     // A trade says what the lost protection has cost.
-    let traded = BTreeSet::from_iter(change.traded.iter().map(|one| (&one.who, one.after.worst.name)));
+    let mut traded = BTreeSet::from_iter(change.traded.iter().map(|one| (&one.who, one.after.worst.name)));
+    let unblocked = change.traded.iter().filter(|one| one.before.worst.name == FindingName::BudgetBlocks);
+    traded.extend(unblocked.map(|one| (&one.who, FindingName::DrainedTogether)));
     let is_traded = |note: &Note| note.prevents.iter().any(|name| traded.contains(&(&note.who, *name)));
     let entries = change.verdict.notes.iter().map(describe);
     entries.filter(|entry| entry.mattered_in.is_some() || !is_traded(&entry.note)).collect()

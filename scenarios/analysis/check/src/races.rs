@@ -3,10 +3,10 @@
 //! Both sides have the same placement. But a new pod may answer just before or just after the old one stops, and when
 //! the room is short, the pod that comes last finds none. The repeats have fixed seeds, whichever seed the user gives.
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
-use verdict::{Finding, Subject};
+use verdict::{Finding, FindingName, Subject};
 use what_if::error::AnswerError;
 
 use crate::plan::Kind;
@@ -28,40 +28,78 @@ pub(crate) struct Repeats<'a> {
     pub side: &'a Side<'a>,
     /// By question and turn.
     findings: BTreeMap<(String, u64), Vec<Finding>>,
+    /// The findings that repeats have confirmed, with their workload unless that does not matter.
+    proven: BTreeSet<(Option<Subject>, FindingName)>,
 }
 
 impl<'a> Repeats<'a> {
     pub fn new(side: &'a Side<'a>) -> Self {
-        Repeats { side, findings: BTreeMap::new() }
+        Repeats { side, findings: BTreeMap::new(), proven: BTreeSet::new() }
     }
 
-    /// Whether the `other` side, where the workload is called `who`, shows a finding of this side with another seed.
+    /// Whether the `other` side, where the workload is called `who`, may show a finding of this side just as well.
     pub fn is_chance(&mut self, found: Found<'_>, other: &mut Repeats<'_>, who: &Subject) -> Result<bool, AnswerError> {
         let finding = found.finding();
-        let count_waiting = |all: &[Finding]| all.iter().filter(|one| competes_for_room(one)).count();
         let is_for_room = competes_for_room(finding);
-        let mut is_constant = true;
-        let mut fewest_waiting = usize::MAX;
-        let mut most_waiting_on_other = 0;
-        for turn in 0..MANY {
-            let of_other = other.repeat(found.tried, turn)?;
-            most_waiting_on_other = count_waiting(of_other).max(most_waiting_on_other);
-            if !is_for_room && of_other.iter().any(|one| one.who == *who && repeats(one, finding)) {
-                return Ok(true);
-            }
-            is_constant &= !of_other.iter().any(|one| one.who == *who && repeats(one, finding));
+        // If only this side is short of room, one proof holds for all workloads that wait.
+        let is_new_shortage = is_for_room && !other.side.survey.lacks_room(found.tried.failure.kind);
+        let proof = (if is_new_shortage { None } else { Some(finding.who.clone()) }, finding.name);
+        if self.proven.contains(&proof) {
+            return Ok(false);
+        }
+        let is_chance = match is_for_room {
+            true => self.is_race_for_room(found, other, who)?,
+            false => self.is_race_in_time(found, other, who)?,
+        };
+        if !is_chance {
+            self.proven.insert(proof);
+        }
+        Ok(is_chance)
+    }
 
-            if turn < FEW || is_for_room {
-                let own = self.repeat(found.tried, turn)?;
-                is_constant &= own.iter().any(|one| one.who == finding.who && repeats(one, finding));
-                fewest_waiting = count_waiting(own).min(fewest_waiting);
-            }
-            if is_constant && turn + 1 == FEW {
-                return Ok(false);
-            }
-            // Another workload waits each time. That is worse only if always more workloads wait.
-            if is_for_room && !is_constant && fewest_waiting.max(1) <= most_waiting_on_other {
+    fn is_race_in_time(
+        &mut self,
+        found: Found<'_>,
+        other: &mut Repeats<'_>,
+        who: &Subject,
+    ) -> Result<bool, AnswerError> {
+        let finding = found.finding();
+        let mut is_constant = true;
+        for turn in 0..MANY {
+            if has_finding(other.repeat(found.tried, turn)?, who, finding) {
                 return Ok(true);
+            }
+            is_constant = is_constant && has_finding(self.repeat(found.tried, turn)?, &finding.who, finding);
+            if is_constant && turn + 1 == FEW {
+                break;
+            }
+        }
+        Ok(false)
+    }
+
+    /// Where both sides are short of room, a difference counts only if every seed would show it: this workload waits
+    /// always and only on this side, or always more workloads wait.
+    fn is_race_for_room(
+        &mut self,
+        found: Found<'_>,
+        other: &mut Repeats<'_>,
+        who: &Subject,
+    ) -> Result<bool, AnswerError> {
+        let finding = found.finding();
+        let mut is_constant = !other.side.shows(who, found, self.side);
+        let mut fewest_here = usize::MAX;
+        let mut most_there = 0;
+        for turn in 0..MANY {
+            let here = self.repeat(found.tried, turn)?;
+            let there = other.repeat(found.tried, turn)?;
+            is_constant &= has_finding(here, &finding.who, finding) && !has_finding(there, who, finding);
+            fewest_here = count_waiting(here).min(fewest_here);
+            most_there = count_waiting(there).max(most_there);
+            if !is_constant && most_there > 0 && fewest_here <= most_there {
+                return Ok(true);
+            }
+            if most_there == 0 && fewest_here > 0 && turn + 1 == FEW {
+                break;
             }
         }
         Ok(false)
@@ -78,6 +116,26 @@ impl<'a> Repeats<'a> {
             },
         }
     }
+}
+
+fn has_finding(all: &[Finding], who: &Subject, finding: &Finding) -> bool {
+    all.iter().any(|one| one.who == *who && repeats(one, finding))
+}
+
+fn count_waiting<'a>(all: impl IntoIterator<Item = &'a Finding>) -> usize {
+    BTreeSet::from_iter(all.into_iter().filter(|one| competes_for_room(one)).map(|one| &one.who)).len()
+}
+
+/// The questions in which both sides are short of room, and more workloads wait on the first side.
+pub(crate) fn list_fuller<'a>(side: &Side<'a>, other: &Side<'_>) -> BTreeSet<&'a str> {
+    let count = |tried: &Tried| {
+        let runs = tried.by_seed.iter().map(|(_, verdict)| verdict.findings.iter().chain(&verdict.accepted));
+        runs.map(count_waiting).min().unwrap_or(0)
+    };
+    let others = BTreeMap::from_iter(other.survey.failures.iter().map(|it| (&it.failure.question, count(it))));
+    let is_fuller =
+        |tried: &&Tried| others.get(&tried.failure.question).is_some_and(|it| (1..count(tried)).contains(it));
+    side.survey.failures.iter().filter(is_fuller).map(|tried| &*tried.failure.question).collect()
 }
 
 /// Whether the `other` side may lack a finding only because of its timing, or because it has skipped that node.

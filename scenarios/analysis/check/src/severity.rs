@@ -1,6 +1,6 @@
 //! Which of two findings about one workload is the greater harm. Times are not compared, as they differ by chance.
 
-use verdict::{Effect, Finding, Level};
+use verdict::{Effect, Finding, Level, Reason};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Severity {
@@ -36,4 +36,14 @@ pub(crate) fn repeats(other: &Finding, finding: &Finding) -> bool {
         && other.is_serious()
         && Severity::of(other) >= Severity::of(finding)
         && (other.until_end || !finding.until_end)
+        && (other.lacks_node() || !cannot_move(finding))
+}
+
+/// Whether a workload stays down until its node or its zone is back, although no disk ties it there.
+fn cannot_move(finding: &Finding) -> bool {
+    let has = |is_wanted: fn(&Reason) -> bool| finding.reasons.iter().any(is_wanted);
+    finding.level == Level::Outage
+        && has(|reason| matches!(reason, Reason::NodeLost { .. }))
+        && has(|reason| matches!(reason, Reason::Unschedulable { .. }))
+        && !has(|reason| matches!(reason, Reason::Volume { .. }))
 }

@@ -49,6 +49,10 @@ impl<'a> Found<'a> {
         &self.recurring.worst
     }
 
+    pub fn needs_bad_luck(self) -> bool {
+        self.tried.is_crowded || matches!(self.tried.failure.kind, Kind::MassDrain | Kind::Crowding)
+    }
+
     pub fn experiment(self) -> Experiment {
         Experiment { is_crowded: self.tried.is_crowded, kind: self.tried.failure.kind }
     }
@@ -131,7 +135,7 @@ impl<'a> Side<'a> {
             _ if finding.has_gap() => self.has_gap(who, finding.name, &other.weak_ports[&finding.who]),
             // These trials leave out a single replica, which always loses all its pods at once.
             Kind::MassDrain | Kind::Crowding if self.singles.contains(who) => true,
-            _ => own.any(|one| repeats(one, finding) || loses_as_many_pods(one, found)),
+            _ => own.any(|one| repeats(one, finding) || loses_as_many_pods(one, found) || is_outgrown(one, finding)),
         }
     }
 
@@ -208,6 +212,14 @@ fn loses_as_many_pods(other: &Finding, found: Found<'_>) -> bool {
         Some(needed) => available <= needed.available && other.peers.len() == finding.peers.len(),
         None => found.tried.is_crowded && finding.effect == Effect::Down && available == 0 && other.peers.is_empty(),
     }
+}
+
+/// Whether a workload that was scaled up still has all the pods that it had on the `other` side, and only its own rules
+/// keep a further pod from a node.
+fn is_outgrown(other: &Finding, finding: &Finding) -> bool {
+    let (Effect::Fewer { desired, .. } | Effect::Missing { desired, .. }) = other.effect else { return false };
+    let (Effect::Fewer { available, .. } | Effect::Missing { available, .. }) = finding.effect else { return false };
+    finding.name == FindingName::NoNodeFits && available >= desired
 }
 
 fn group_findings(survey: &Survey) -> BTreeMap<(&Subject, Experiment), Vec<Found<'_>>> {

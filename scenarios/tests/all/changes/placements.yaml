@@ -33,10 +33,10 @@ parts:
   - &budget
     budget: {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, spec: {maxUnavailable: 1, selector: *own}}
   - &disk
-    class:
+    class: &class
       {apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: disk}, provisioner: ebs.csi.aws.com, volumeBindingMode: WaitForFirstConsumer}
     claim:
-      {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], storageClassName: disk, resources: {requests: {storage: 1Gi}}}}
+      {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: &claim {accessModes: [ReadWriteOnce], storageClassName: disk, resources: {requests: {storage: 1Gi}}}}
     web/spec/replicas: 1
     web/spec/template/spec/volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]
     web/spec/template/spec/containers/0/volumeMounts: [{name: data, mountPath: /data}]
@@ -53,6 +53,18 @@ harmful:
   - {name: no budget in an upgrade, before: {<<: [*budget, *no-hook]}, after: {budget: null}, options: --only upgrade}
   - {name: one zone, after: {web/spec/template/spec/nodeSelector: {topology.kubernetes.io/zone: b}}, options: --only zone}
   - {name: the pods attract each other, after: {web/spec/template/spec/affinity: {podAffinity: *term}}, options: --only node}
+  - name: a single replica can no longer leave its zone
+    before: {web/spec/replicas: 1}
+    after: {web/spec/template/spec/nodeSelector: {topology.kubernetes.io/zone: b}}
+    options: --only zone
+  - name: a StatefulSet with disks is no longer spread
+    before: &members
+      <<: *over-zones
+      class: *class
+      web/kind: StatefulSet
+      web/spec/volumeClaimTemplates: [{metadata: {name: data}, spec: *claim}]
+    after: {web/spec/template/spec/topologySpreadConstraints: null}
+    options: --only zone
   - {name: one replica, after: {web/spec/replicas: 1}, options: --only node}
   - {name: a rolling update beside a disk, before: {<<: [*disk, *recreate]}, after: {web/spec/strategy: null}}
   - {name: Recreate without a disk, after: *recreate}
@@ -71,6 +83,15 @@ harmless:
     options: --only zone --nodes 3
   - {name: a budget that a lost zone falls below, before: {web/spec/replicas: 4}, after: *budget, options: '--only zone,drain'}
   - {name: two replicas instead of four, before: {web/spec/replicas: 4}, after: {web/spec/replicas: 2}, options: --only zone --nodes 6}
+  - name: a third replica that must wait for its zone
+    before: {<<: *over-zones, web/spec/template/spec/topologySpreadConstraints/0/whenUnsatisfiable: DoNotSchedule}
+    after: {web/spec/replicas: 3}
+    options: --only zone
+  - {name: a new image of a StatefulSet with disks, before: *members, after: *image, options: '--only zone,node'}
+  - name: no CPU request
+    before: {web/spec/template/spec/containers/0/resources: {requests: {cpu: 100m}}}
+    after: {web/spec/template/spec/containers/0/resources: null}
+    options: --only node
   - {name: a second replica, before: {web/spec/replicas: 1}, after: {web/spec/replicas: 2}}
   - name: a single replica that starts at last
     before: {web/spec/replicas: 1, web/spec/template/spec/containers/0/envFrom: [{configMapRef: {name: absent}}]}

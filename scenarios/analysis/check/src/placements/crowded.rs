@@ -6,7 +6,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use objects::labels::HOSTNAME;
-use objects::{Labels, Name};
+use objects::volume::SELECTED_NODE;
+use objects::{Key, Labels, Name};
 use serde_json::json;
 use simulation::session::Session;
 use verdict::Subject;
@@ -36,6 +37,7 @@ pub(crate) fn try_failures(
         let mut nodes = cluster.nodes.clone();
         let crowded = fork.prepare(|session| {
             add_large_nodes(session, &group, &mut nodes, cluster.has_fitted_nodes());
+            release_disks(session, &group);
             let broken = move_pods(session, |who, _| group.contains_key(who));
             group.retain(|who, _| !broken.contains(who));
         })?;
@@ -122,6 +124,21 @@ fn add_large_nodes(session: &mut Session, group: &Placement, nodes: &mut Nodes, 
     }
     session.run_until(session.now() + 60 * SECOND);
     steer(session, |steering| steering.crowded = crowded);
+}
+
+/// The disk of a StatefulSet's pod is where that pod first landed. With new claims, the rules decide on that too.
+fn release_disks(session: &mut Session, group: &Placement) {
+    let mut claims = Vec::new();
+    for (_, pod) in session.followed_pods().filter(|(who, _)| group.contains_key(who)) {
+        let own = pod.spec.terms.claims.iter().filter(|name| name.ends_with(&*pod.meta.name));
+        claims.extend(own.map(|name| Key::new(&pod.meta.namespace, name)));
+    }
+    for key in claims {
+        let claim = session.world().object(objects::Kind::PersistentVolumeClaim, &key);
+        if claim.is_some_and(|claim| claim.meta().annotation(SELECTED_NODE).is_some()) {
+            session.run_kubectl(&key.namespace, &["delete", "pvc", &key.name, "--wait=false"], None);
+        }
+    }
 }
 
 /// The same for the nodes of one pool in one zone.

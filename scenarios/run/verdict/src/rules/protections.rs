@@ -19,7 +19,7 @@ use super::FindingName::{
 use super::inventory::{Inventory, selector};
 use super::{FindingName, Subject};
 
-const OF_BUDGET: &[FindingName] = &[DrainedTogether, PodsEvictedTogether, SingleReplica, QuorumLost, TooFewPods];
+const OF_BUDGET: &[FindingName] = &[DrainedTogether, PodsEvictedTogether, QuorumLost, TooFewPods];
 const OF_SPREAD: &[FindingName] =
     &[MayShareNode, PodsLostTogether, PodsEvictedTogether, QuorumLost, TooFewPods, BelowBudget];
 const OF_SIZE: &[FindingName] = &[SingleReplica, PodsLostTogether, PodsEvictedTogether, QuorumLost, TooFewPods];
@@ -41,8 +41,19 @@ fn count(value: &Value, pointer: &str) -> i64 {
     present(value, pointer).into()
 }
 
+/// A limit is the default for the request.
+fn count_request(container: &Value, resource: &str) -> i64 {
+    ["requests", "limits"].iter().any(|side| present(container, &format!("/resources/{side}/{resource}"))).into()
+}
+
 /// Each is measured on a container.
-const OF_CONTAINERS: [Row; 4] = [
+const OF_CONTAINERS: [Row; 6] = [
+    protection(
+        ["loses its CPU request, so no autoscaler can scale it by CPU utilization", ""],
+        |it| count_request(it, "cpu"),
+        &[],
+    ),
+    protection(["loses its memory request", ""], |it| count_request(it, "memory"), &[]),
     protection(["loses its readiness probe", ""], |it| count(it, "/readinessProbe"), &[ReadyTooEarly]),
     protection(["loses its startup probe", ""], |it| count(it, "/startupProbe"), &[ReadyTooEarly]),
     protection(["loses its liveness probe", ""], |it| count(it, "/livenessProbe"), &[]),

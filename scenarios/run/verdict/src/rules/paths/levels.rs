@@ -42,6 +42,8 @@ pub(super) struct Judge<'a> {
     /// Where routes broke in the base, and what calls could not reach. It is deployed, so the files may not show all.
     old_links: &'a BTreeSet<BrokenLink>,
     unreached: BTreeSet<&'a Destination>,
+    /// The settings with those calls. A new address that still fails is no worse.
+    failing_clients: BTreeSet<&'a Client>,
     /// What some workload reaches after the change.
     called: BTreeSet<&'a Destination>,
     /// The Services whose workloads have no pods at present.
@@ -76,6 +78,7 @@ impl<'a> Judge<'a> {
             gateway_namespaces: gateways.clone().map(|key| &*key.namespace).collect(),
             gateway_names: gateways.map(|key| &*key.name).collect(),
             old_namespaces: before.cluster.workloads().keys().map(|who| who.namespace.as_str()).collect(),
+            failing_clients: unreached.clone().filter(|path| !path.broken.is_empty()).map(|path| &path.from).collect(),
             unreached: unreached.map(|path| &path.to).collect(),
             old_links,
             called: called.map(|path| &path.to).collect(),
@@ -148,6 +151,7 @@ impl<'a> Judge<'a> {
         match (&path.from, link) {
             (Client::Route { .. }, _) if self.old_links.contains(link) => Some(AS_IN_BASE),
             (Client::Workload { .. }, _) if self.unreached.contains(&path.to) => Some(AS_IN_BASE),
+            (client, _) if self.failing_clients.contains(client) => Some("the earlier address failed too"),
             (_, BrokenLink::ClosedPort { .. }) => Some("the program may listen at a port that it does not declare"),
             (_, BrokenLink::NoPods { service }) if self.idle_services.contains(service) => {
                 Some("its workload has no pods at present")
