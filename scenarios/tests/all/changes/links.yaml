@@ -204,6 +204,12 @@ needs:
   - name: two releases wait for each other
     before: *with-flux
     after: {flux.yaml: {"prune: true": "prune: true, dependsOn: [{name: web}]"}}
+  - name: a further dependency that no file has
+    before: *with-flux
+    after: {flux.yaml: {"{name: data}": "{name: data}, {name: cache}"}}
+  - name: two releases no longer define the same object
+    before: {<<: *with-flux, data/twice.yaml: "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {ports: [{port: 81}]}}"}
+    after: {data/twice.yaml: null}
   - name: the release of a claim is renamed
     before: *with-flux
     after: {flux.yaml: {"name: data": "name: storage"}}

@@ -55,7 +55,9 @@ impl Commands<'_> {
     /// The environments that the commands print in the working directory; at least one.
     pub fn render(&self, files: &UserFiles, options: &Options) -> Result<Vec<(String, Rendered)>, RenderError> {
         let mut tree = Tree::named(files, &[".".into()]);
-        Ok(environments::all(self.run(&Workspace::create()?, &mut tree, options, Revision::Current(&[]))?.units))
+        let printed = self.run(&Workspace::create()?, &mut tree, options, Revision::Current(&[]))?;
+        let [units] = environments::split_contradictory([printed.units]);
+        Ok(environments::all(units))
     }
 
     /// The environments that a change touches; at least one.

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::accounting::Usage;
 use super::charts::{self, CHART, is_chart};
 use super::definitions::add_custom_resources;
-use super::environments::Unit;
+use super::environments::{self, Unit};
 use super::error::{Cause, RenderError};
 use super::helm::HelmCall;
 use super::instructions::{Instruction, find_unknown_version};
@@ -86,7 +86,7 @@ pub(super) fn units(
     let tolerance = if options.changed_cluster.is_some() { Tolerance::Rejections } else { Tolerance::MissingInputs };
     let mut discovery = Discovery { tree, options, reading, tolerance };
     let candidates = discovery.candidates(paths)?;
-    let mut units = into_units(discovery.render(candidates)?);
+    let [mut units] = environments::split_contradictory([into_units(discovery.render(candidates)?)]);
     if let Some(cluster) = &options.changed_cluster {
         let failed = units.iter_mut().flat_map(|unit| &mut unit.rendered.unrendered);
         failures::excuse_older(cluster.unrendered.iter(), failed.collect());
@@ -96,7 +96,7 @@ pub(super) fn units(
 }
 
 pub(super) fn into_units(rendered: Vec<Candidate>) -> Vec<Unit> {
-    rendered.into_iter().flat_map(|candidate| candidate.unit.split()).collect()
+    rendered.into_iter().map(|candidate| candidate.unit).collect()
 }
 
 impl Discovery<'_> {

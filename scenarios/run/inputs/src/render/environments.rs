@@ -44,14 +44,22 @@ fn definitions(rendered: &Rendered) -> Definitions<'_> {
     rendered.objects.iter().filter(counts).map(|object| (object.identity(), &object.value)).collect()
 }
 
-impl Unit {
-    /// A unit for each file or Application, if these contradict each other: they are meant for different clusters.
-    pub fn split(mut self) -> Vec<Unit> {
-        let last = definitions(&self.rendered);
-        if self.rendered.objects.iter().all(|it| last.get(&it.identity()).is_none_or(|last| **last == it.value)) {
-            return vec![self];
-        }
+/// Makes a unit of each file or Application where these contradict each other: they are meant for different clusters.
+/// All `sides` of a change are split alike, or else a part would be compared with the whole.
+pub(super) fn split_contradictory<const N: usize>(sides: [Vec<Unit>; N]) -> [Vec<Unit>; N] {
+    let contradictory = sides.iter().flatten().filter(|unit| unit.is_contradictory());
+    let names = BTreeSet::from_iter(contradictory.map(|unit| unit.name.clone()));
+    let split = |unit: Unit| if names.contains(&unit.name) { unit.split() } else { vec![unit] };
+    sides.map(|units| units.into_iter().flat_map(split).collect())
+}
 
+impl Unit {
+    fn is_contradictory(&self) -> bool {
+        let last = definitions(&self.rendered);
+        self.rendered.objects.iter().any(|it| last.get(&it.identity()).is_some_and(|last| **last != it.value))
+    }
+
+    fn split(mut self) -> Vec<Unit> {
         let mut groups: BTreeMap<String, Vec<Object>> = BTreeMap::new();
         for object in self.rendered.objects.extract_if(.., |object| !object.group.is_empty()) {
             groups.entry(object.group.clone()).or_default().push(object);
@@ -76,7 +84,8 @@ pub(super) fn first(units: Vec<Unit>) -> Rendered {
 }
 
 /// The environments that a change touches, with the unchanged units that it concerns. Without a change, the first.
-pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, mut after: Vec<Unit>) -> Vec<Compared> {
+pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, after: Vec<Unit>) -> Vec<Compared> {
+    let [before, mut after] = split_contradictory([before, after]);
     add_custom_resources(tree, &Vec::from_iter(before.iter().map(|unit| &unit.rendered)), None, &mut after);
     let mut units = paired(before, after);
     failures::compare(&mut units);

@@ -174,7 +174,10 @@ pub(super) fn list_uninterpreted(before: &Rendered, after: &Rendered) -> Vec<Unr
     for obstacle in obstacles.iter_mut().filter(|it| it.cause == Cause::MissingDependency) {
         // The files had all of its dependencies, and it has got no further one. So one is misspelt or deleted.
         let was_complete = before.obstacles.iter().all(|old| old.what != obstacle.what || old.cause != obstacle.cause);
-        if was_complete && count_dependencies(before, &obstacle.what) >= count_dependencies(after, &obstacle.what) {
+        let [old, new] = [before, after].map(|side| count_dependencies(side, &obstacle.what));
+        // A further one may be in another repository, but hardly if no dependency has been so far.
+        let are_all_local = old > 0 && before.obstacles.iter().all(|old| old.cause != obstacle.cause);
+        if was_complete && old >= new || are_all_local {
             obstacle.cause = Cause::Rejected;
         }
     }
