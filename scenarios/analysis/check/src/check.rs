@@ -12,7 +12,7 @@ use what_if::cluster::{Cluster, Fork};
 use what_if::error::AnswerError;
 use what_if::patch::Patch;
 
-use crate::affected::{Affected, select_affected};
+use crate::affected::select_affected;
 use crate::assumed::Assumed;
 use crate::blame::Blame;
 use crate::both_sides::BothSides;
@@ -87,17 +87,19 @@ pub struct Check {
 
 impl Check {
     /// Runs on the threads of the current pool.
-    pub fn of(cluster: Cluster, mut options: Options) -> Result<Self, CheckError> {
-        // A new node gives any pod another place.
-        let sides = options.change.as_mut().filter(|it| !options.scope.every_workload && it.node_steps.is_empty());
-        let Some((affected, sides)) = sides.and_then(|it| Some((select_affected(&cluster, &it.change)?, it))) else {
-            return Check::run(&cluster, &options, 0);
-        };
-
-        let Affected { cluster: part, change, unaffected } = affected;
-        sides.change = change;
-        drop(cluster);
-        Check::run(&part, &options, unaffected)
+    pub fn of(mut cluster: Cluster, mut options: Options) -> Result<Self, CheckError> {
+        let mut unaffected = 0;
+        if let Some(sides) = &mut options.change {
+            // A new node gives any pod another place.
+            let may_select = !options.scope.every_workload && sides.node_steps.is_empty();
+            if may_select && let Some(affected) = select_affected(&cluster, &sides.change) {
+                cluster = affected.cluster;
+                sides.change = affected.change;
+                unaffected = affected.unaffected;
+            }
+            cluster.assume_disks(&sides.change);
+        }
+        Check::run(&cluster, &options, unaffected)
     }
 
     /// `unaffected` workloads are left out of the cluster.

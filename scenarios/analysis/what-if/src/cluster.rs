@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use change::{Change, Proposal, Side};
 use import::Saved;
-use import::derive::{self, Prepared};
+use import::derive::{self, Derived, Prepared};
 use inputs::files::UserFiles;
 use inputs::render;
 use rayon::prelude::*;
@@ -243,12 +243,8 @@ impl Cluster {
         let whole = self.derivation.as_ref().expect("only manifests are separable");
         let mut spec = self.spec.clone();
         let derivation = whole.select(is_wanted, &change.list_written(), &mut spec);
-        let (manifests, left_out) = (derivation.derived.manifests.clone(), self.saved.left_out.clone());
-
-        let undefined = list_node_pools(&self.saved).cloned().collect();
-
         Cluster {
-            saved: Arc::new(Saved { manifests, undefined, left_out, is_derived: true, ..Saved::default() }),
+            saved: save_derived(&derivation.derived, &self.saved),
             nodes: Nodes::of(&derivation.applied),
             derivation: Some(derivation),
             options: self.options.clone(),
@@ -263,6 +259,16 @@ impl Cluster {
             written: Arc::default(),
             unjudged: self.unjudged.clone(),
             progress: self.progress.clone(),
+        }
+    }
+
+    /// The last step before a change is compared with its base: see [`Derived::assume_disks`].
+    #[doc(hidden)]
+    pub fn assume_disks(&mut self, change: &Change) {
+        if let Some(derivation) = &mut self.derivation
+            && derivation.derived.assume_disks(&change.list_written())
+        {
+            self.saved = save_derived(&derivation.derived, &self.saved);
         }
     }
 
@@ -467,4 +473,15 @@ impl Cluster {
         let budgets = budgets.filter(|_| self.spec["stand_ins"] != false);
         saved_cluster::drift(untouched.world()).into_iter().chain(budgets).collect()
     }
+}
+
+/// What a start reads instead of the `files`, so that it does not derive their manifests again.
+fn save_derived(derived: &Derived, files: &Saved) -> Arc<Saved> {
+    Arc::new(Saved {
+        manifests: derived.manifests.clone(),
+        undefined: list_node_pools(files).cloned().collect(),
+        left_out: files.left_out.clone(),
+        is_derived: true,
+        ..Saved::default()
+    })
 }

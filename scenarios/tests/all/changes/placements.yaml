@@ -99,6 +99,7 @@ harmless:
 
 traded:
   - {name: Recreate for a rollout that hung on its disk, before: *disk, after: *recreate}
+  - {name: the same without its StorageClass, before: {<<: *disk, class: null}, after: *recreate}
   - {name: the same with a new image, before: *disk, after: {<<: [*recreate, *image]}, options: --only zone}
   - name: a single replica loses the budget that blocked every drain
     before: {<<: [*budget, *no-hook], budget/spec/maxUnavailable: 0, web/spec/replicas: 1}

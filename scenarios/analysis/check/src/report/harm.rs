@@ -167,6 +167,9 @@ pub(super) fn describe_harm(entry: &Entry, survey: &Survey) -> String {
     let of_pods = || {
         let ((finding, kind), (rank, _)) = entry.worst.as_ref().zip(entry.run)?;
         let own = survey.at(rank).findings().find(|one| one.worst == *finding)?;
+        if *kind == Kind::Rollout && matches!(finding.effect, Effect::RolloutStuck { .. }) {
+            return Some(format!("no later rollout of {} finishes", finding.who));
+        }
         let is_constant = finding.level == Level::Degraded && *kind == Kind::References;
         Some(if is_constant { what(own) } else { format!("{} {}", what(own), name_occasion(*kind, entry.is_crowded)) })
     };

@@ -9,6 +9,7 @@
 
 mod change;
 mod demand;
+mod disks;
 mod expansion;
 mod links;
 mod manifest;

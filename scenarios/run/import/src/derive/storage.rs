@@ -15,14 +15,14 @@ pub(super) const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class
 /// The class of claims that name none.
 const DEFAULT_CLASS: &str = "standard";
 /// Drivers of assumed volumes. With `csi` in its name, one attaches a volume to one node at a time.
-const DISKS: &str = "stand-in.csi.wavetank.dev";
+pub(super) const DISKS: &str = "stand-in.csi.wavetank.dev";
 const FILE_SYSTEMS: &str = "stand-in.wavetank.dev";
 
 fn claim_names(manifest: &Value) -> impl Iterator<Item = &str> {
     Manifest(manifest).list_mounted_claims().map(|claim| claim.name)
 }
 
-fn has_many_pods(manifest: &Value) -> bool {
+pub(super) fn has_many_pods(manifest: &Value) -> bool {
     kind(manifest) == "DaemonSet" || manifest["spec"]["replicas"].as_u64().is_some_and(|it| it > 1)
 }
 

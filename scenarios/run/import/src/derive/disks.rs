@@ -1,0 +1,83 @@
+//! Assumes a disk for one node where a change stops a rollout from sharing a claim.
+//!
+//! Without its StorageClass, a claim that the base shares is assumed to allow that. But nobody adds `Recreate` beside
+//! such a volume for nothing, and the assumption must not make that repair look like a new outage.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use objects::Kind;
+use references::{Graph, Manifest};
+use serde_json::{Value, json};
+
+use super::manifest::id;
+use super::missing::mark_as_assumed;
+use super::storage::{DISKS, IS_DEFAULT, find_assumed_storage, has_many_pods, shared_claims};
+use super::{Derived, Stage, stage};
+use crate::invented::name_object;
+
+impl Derived {
+    /// Returns whether there is such a claim.
+    pub fn assume_disks(&mut self, change: &[&Value]) -> bool {
+        let disks = invent_disks(&self.manifests, change);
+        if disks.is_empty() {
+            return false;
+        }
+        self.assumed.push("a claim that the change stops sharing in rollouts is a disk for one node".to_owned());
+
+        let names = BTreeSet::from_iter(disks.iter().map(id));
+        self.manifests.retain(|manifest| !names.contains(&id(manifest)));
+        let before_claims = self.manifests.partition_point(|manifest| stage(manifest) < Stage::Configuration);
+        self.manifests.splice(before_claims..before_claims, disks);
+        true
+    }
+}
+
+fn invent_disks(manifests: &[Value], change: &[&Value]) -> Vec<Value> {
+    let before = Vec::from_iter(manifests);
+    let mut after = BTreeMap::new();
+    after.extend(before.iter().chain(change).map(|manifest| (id(manifest), *manifest)));
+    let after = Vec::from_iter(after.into_values());
+    let still_shared = BTreeSet::from_iter(shared_claims(&after).into_iter().map(id));
+    let still_mounted = BTreeSet::from_iter(after.iter().flat_map(|it| Manifest(it).list_mounted_claims()));
+
+    // The base would not start on a disk that several pods need all the time.
+    let mut has_one_pod = BTreeMap::new();
+    for user in manifests {
+        for claim in Manifest(user).list_mounted_claims() {
+            has_one_pod.entry(claim).and_modify(|is_one| *is_one = false).or_insert(!has_many_pods(user));
+        }
+    }
+
+    let graph = Graph::of(manifests.iter().map(Manifest));
+    let default = graph.manifests().iter().find(|it| it.annotation(IS_DEFAULT).text() == "true");
+    let mut disks = Vec::new();
+    for claim in shared_claims(&before).into_iter().map(Manifest) {
+        let is_freed = !still_shared.contains(&id(claim.0)) && still_mounted.contains(&claim.id());
+        if is_freed && has_one_pod.get(&claim.id()) == Some(&true) {
+            let storage = find_assumed_storage(claim, default.map_or("", |class| class.name()), &graph);
+            disks.extend(storage.map(|storage| describe_disk(claim, storage)));
+        }
+    }
+    disks
+}
+
+/// `storage` is the assumed volume of the claim, or its assumed class.
+fn describe_disk(claim: Manifest<'_>, storage: Manifest<'_>) -> Value {
+    if storage.kind() == Kind::PersistentVolume.name() {
+        let mut volume = storage.0.clone();
+        volume["spec"]["csi"]["driver"] = DISKS.into();
+        return volume;
+    }
+    let name = format!("{}.{}", claim.name(), claim.namespace());
+    let mut volume = name_object(Kind::PersistentVolume, "", &name);
+    volume["spec"] = json!({
+        "accessModes": claim.get("spec.accessModes").0,
+        "capacity": claim.get("spec.resources.requests").0,
+        "claimRef": {"name": claim.name(), "namespace": claim.namespace()},
+        "csi": {"driver": DISKS, "volumeHandle": name},
+        "storageClassName": storage.name(),
+        "volumeMode": claim.get("spec.volumeMode").text_or("Filesystem"),
+    });
+    mark_as_assumed(&mut volume);
+    volume
+}
