@@ -70,8 +70,10 @@ fn a_change_is_judged_by_what_it_makes_worse_also_by_deleting() {
     let change = &report["change"];
     let mut worse = each(&change["worse"], "/who/name");
     worse.sort_unstable();
-    assert_eq!((worse, each(&change["deleted"], "/name")), (vec!["db", "search"], vec!["cart"]));
-    assert_eq!((&change["verdict"]["level"], &change["better"]), (&json!("safe"), &json!([])));
+    assert_eq!((worse, each(&change["deleted"], "/name")), (vec!["search"], vec!["cart"]));
+    // The deleted budget has blocked every drain.
+    assert_eq!(each(&change["traded"], "/who/name"), ["db"]);
+    assert_eq!(change["verdict"]["level"], "safe");
 
     // The cluster has outages as it is, which are not the fault of a change.
     folder.run("check shop.yaml --delete shop:svc/web --only drain --fail-on degraded").ends(0).says("Same: ");

@@ -40,7 +40,7 @@ fn ask(folder: &Folder, question: &str) -> Outcome {
 
 fn change(folder: &Folder, objects: &[Value]) -> Outcome {
     folder.write("new.json", &json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string());
-    folder.run("check app.json -f new.json --base app.json --only drain --seed 1 --no-remedies --fail-on blocked")
+    folder.run("check app.json -f new.json --base app.json --only drain --no-remedies --details --fail-on blocked")
 }
 
 #[track_caller]

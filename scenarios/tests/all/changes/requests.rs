@@ -157,7 +157,8 @@ fn a_saved_cluster_keeps_its_routes_and_its_placement() {
     folder.write("route.json", &saved.to_string());
     folder.write("new.json", &route("wbe").to_string());
 
-    let outcome = folder.run("check cluster.yaml route.json -f new.json --no-remedies --fail-on outage").ends(1);
+    let outcome =
+        folder.run("check cluster.yaml route.json -f new.json --no-remedies --details --fail-on outage").ends(1);
     outcome.says("there is no service/wbe (shop)").says("Further trials: references, rollout, mass-drain.");
 }
 
