@@ -53,7 +53,7 @@ pub struct Comparison {
     pub(crate) repaired: BTreeSet<Subject>,
     /// New findings that replace a greater harm.
     pub traded: Vec<Trade>,
-    /// New findings that the base shows with another seed.
+    /// New findings that depend on the seed, on either side.
     pub by_chance: Vec<Difference>,
     /// The failures without the change.
     #[serde(skip)]

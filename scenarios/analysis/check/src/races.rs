@@ -1,7 +1,8 @@
 //! Repeats a failure when the timing, and not the change, may have decided a finding.
 //!
-//! Both sides have the same placement. But a new pod may answer just before or just after the old one stops, and when
-//! the room is short, the pod that comes last finds none. The repeats have fixed seeds, whichever seed the user gives.
+//! Both sides have the same placement. But a new pod may answer just before or just after the old one stops, the first
+//! eviction uses up a shared budget, and when the room is short, the pod that comes last finds none. The repeats have
+//! fixed seeds, whichever seed the user gives.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,15 +11,15 @@ use verdict::{Finding, FindingName, Subject};
 use what_if::error::AnswerError;
 
 use crate::plan::Kind;
-use crate::severity::repeats;
+use crate::severity::{Severity, repeats};
 use crate::side::{Found, Side};
 use crate::survey::{Tried, competes_for_room};
 
 /// Probes and restarts make times differ by up to this much. [s]
 const JITTER: f64 = 30.0;
 /// A finding is certain if its side shows it in so many repeats in a row, and the other side in none.
-const FEW: u64 = 3;
-/// Otherwise the other side gets so many chances to show it.
+const FEW: u64 = 4;
+/// The same if both sides are short of room, where many workloads take part in the race.
 const MANY: u64 = 12;
 /// Users count their seeds from 1.
 const FIRST_SEED: u64 = 1_000_001;
@@ -26,8 +27,8 @@ const FIRST_SEED: u64 = 1_000_001;
 /// The repeats on one side of a change.
 pub(crate) struct Repeats<'a> {
     pub side: &'a Side<'a>,
-    /// By question and turn.
-    findings: BTreeMap<(String, u64), Vec<Finding>>,
+    /// By question, place among the crowded failures, and turn.
+    findings: BTreeMap<(String, Option<usize>, u64), Vec<Finding>>,
     /// The findings that repeats have confirmed, with their workload unless that does not matter.
     proven: BTreeSet<(Option<Subject>, FindingName)>,
 }
@@ -57,6 +58,8 @@ impl<'a> Repeats<'a> {
         Ok(is_chance)
     }
 
+    /// If a finding that only some seeds show counted, the seed would decide the gate. But an outage without an end is
+    /// too grave to overlook.
     fn is_race_in_time(
         &mut self,
         found: Found<'_>,
@@ -64,14 +67,12 @@ impl<'a> Repeats<'a> {
         who: &Subject,
     ) -> Result<bool, AnswerError> {
         let finding = found.finding();
-        let mut is_constant = true;
-        for turn in 0..MANY {
-            if has_finding(other.repeat(found.tried, turn)?, who, finding) {
+        let must_recur = Severity::of(finding) < Severity::LastingOutage;
+        for turn in 0..FEW {
+            if has_finding(other.repeat(found.tried, who, turn)?, who, finding)
+                || must_recur && !has_finding(self.repeat(found.tried, &finding.who, turn)?, &finding.who, finding)
+            {
                 return Ok(true);
-            }
-            is_constant = is_constant && has_finding(self.repeat(found.tried, turn)?, &finding.who, finding);
-            if is_constant && turn + 1 == FEW {
-                break;
             }
         }
         Ok(false)
@@ -90,8 +91,8 @@ impl<'a> Repeats<'a> {
         let mut fewest_here = usize::MAX;
         let mut most_there = 0;
         for turn in 0..MANY {
-            let here = self.repeat(found.tried, turn)?;
-            let there = other.repeat(found.tried, turn)?;
+            let here = self.repeat(found.tried, &finding.who, turn)?;
+            let there = other.repeat(found.tried, who, turn)?;
             is_constant &= has_finding(here, &finding.who, finding) && !has_finding(there, who, finding);
             fewest_here = count_waiting(here).min(fewest_here);
             most_there = count_waiting(there).max(most_there);
@@ -105,10 +106,19 @@ impl<'a> Repeats<'a> {
         Ok(false)
     }
 
-    fn repeat(&mut self, tried: &Tried, turn: u64) -> Result<&[Finding], AnswerError> {
-        match self.findings.entry((tried.failure.question.clone(), turn)) {
+    /// `tried` may be of either side. Each side has crowded the workload `who` on nodes of its own.
+    fn repeat(&mut self, tried: &Tried, who: &Subject, turn: u64) -> Result<&[Finding], AnswerError> {
+        let crowded = &self.side.survey.crowded;
+        let hits = |own: &Tried| own.failure == tried.failure && own.by_seed[0].1.tested.contains(who);
+        let place = crowded.iter().position(hits);
+        let (fork, asked) = match place {
+            Some(place) => (&crowded[place].forks[0], &crowded[place].asked),
+            None if tried.is_crowded => return Ok(&[]),
+            None => (self.side.fork, &tried.asked),
+        };
+        match self.findings.entry((tried.failure.question.clone(), place, turn)) {
             Entry::Occupied(known) => Ok(known.into_mut()),
-            Entry::Vacant(place) => match self.side.fork.with_seed(FIRST_SEED + turn).ask(&tried.asked) {
+            Entry::Vacant(place) => match fork.with_seed(FIRST_SEED + turn).ask(asked) {
                 Ok((ran, _)) => Ok(place.insert([ran.verdict.findings, ran.verdict.accepted].concat())),
                 // The question may name a node that the change deletes.
                 Err(AnswerError::Script(_) | AnswerError::Command { .. }) => Ok(place.insert(Vec::new())),
@@ -142,10 +152,11 @@ pub(crate) fn list_fuller<'a>(side: &Side<'a>, other: &Side<'_>) -> BTreeSet<&'a
 pub(crate) fn may_be_race(found: Found<'_>, other: &Side<'_>) -> bool {
     let finding = found.finding();
     let failure = &found.tried.failure;
-    if finding.has_gap() || found.tried.is_crowded || failure.kind == Kind::References {
+    if finding.has_gap() || failure.kind == Kind::References {
         return false;
     }
-    // In an upgrade, the order in which pods move decides where they are hit next.
-    let is_brief = !finding.until_end && (finding.seconds < JITTER || failure.kind == Kind::Upgrade);
-    is_brief || competes_for_room(finding) || other.survey.all().all(|tried| tried.failure != *failure)
+    let has_evictions = matches!(failure.kind, Kind::Drain | Kind::Upgrade | Kind::MassDrain);
+    let is_brief = !finding.until_end && finding.seconds < JITTER;
+    let is_skipped = || other.survey.all().all(|tried| tried.failure != *failure);
+    has_evictions || is_brief || competes_for_room(finding) || is_skipped()
 }

@@ -209,6 +209,8 @@ fn loses_as_many_pods(other: &Finding, found: Found<'_>) -> bool {
     let (Effect::Fewer { available, .. } | Effect::Missing { available, .. }) = other.effect else { return false };
     match &finding.needed {
         _ if finding.until_end || finding.name == FindingName::QuorumLost => false,
+        // Whether the pods of two workloads under one budget share a node is left to chance.
+        Some(needed) if finding.name == FindingName::BelowBudget => available <= needed.available,
         Some(needed) => available <= needed.available && other.peers.len() == finding.peers.len(),
         None => found.tried.is_crowded && finding.effect == Effect::Down && available == 0 && other.peers.is_empty(),
     }

@@ -71,8 +71,7 @@ fn group_unjudged(check: &Check, all: Vec<&Unjudged>) -> Vec<Group> {
 
 pub(super) fn group_assumptions(check: &Check) -> Vec<Group> {
     let moved = names(BTreeSet::from_iter(check.change.iter().flat_map(|it| &it.by_chance).map(|one| &one.who)));
-    let moved = (!moved.is_empty())
-        .then(|| format!("new findings of {moved} do not count: timing decides them, also without the change"));
+    let moved = (!moved.is_empty()).then(|| format!("new findings of {moved} do not count: they depend on the seed"));
     let of_cluster = match check.is_derived {
         true => {
             "About the cluster; to check your real cluster instead, save it to a file and run `wavetank check \

@@ -1,6 +1,6 @@
 //! What a reviewer must see even if the gate passes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use verdict::NoteKind;
 use verdict::text::{names, what};
@@ -29,6 +29,7 @@ pub(super) fn list_sections(review: &Review, checks: &[&Check], is_brief: bool) 
         caveats::list_missed(check, if is_brief { FEW } else { usize::MAX })
     });
     add("Protections that this change removes or weakens", MANY, &|check| list_notes(check, NoteKind::Protection));
+    add("Worse only with some seeds, and not counted", FEW, &list_uncertain);
     add("Assumed about this change", FEW, &|check| list_notes(check, NoteKind::Assumed));
     add("Not simulated", FEW, &|check| list_notes(check, NoteKind::NotSimulated));
     add("Labels that real nodes must have for this change", FEW, &|check| check.new_labels.clone());
@@ -64,6 +65,13 @@ fn merge_lines(checks: &[&Check], list: &dyn Fn(&Check) -> Vec<String>) -> Vec<S
 
 fn list_unanswered(check: &Check) -> Vec<String> {
     check.survey.unanswered.iter().map(|one| format!("{}: {}", one.question, one.error)).collect()
+}
+
+fn list_uncertain(check: &Check) -> Vec<String> {
+    let noted = BTreeSet::from_iter(check.notes.iter().map(|entry| &entry.note.who));
+    let all = check.change.iter().flat_map(|change| &change.by_chance);
+    let own = all.filter(|one| check.touched.workloads.contains(&one.who) || noted.contains(&one.who));
+    own.map(|one| format!("{}: {}", one.question, what(&one.finding))).collect()
 }
 
 fn list_notes(check: &Check, kind: NoteKind) -> Vec<String> {
