@@ -67,6 +67,23 @@ harmful:
     options: --only zone
   - {name: one replica, after: {web/spec/replicas: 1}, options: --only node}
   - {name: a rolling update beside a disk, before: {<<: [*disk, *recreate]}, after: {web/spec/strategy: null}}
+  - name: the same where another rollout shares a claim of the missing class
+    before:
+      <<: [*disk, *recreate]
+      class: null
+      cache-claim: {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: cache}, spec: *claim}
+      cache:
+        apiVersion: apps/v1
+        kind: Deployment
+        metadata: {name: cache}
+        spec:
+          selector: {matchLabels: {app: cache}}
+          template:
+            metadata: {labels: {app: cache}}
+            spec:
+              containers: [{name: main, image: shop/cache, volumeMounts: [{name: data, mountPath: /data}]}]
+              volumes: [{name: data, persistentVolumeClaim: {claimName: cache}}]
+    after: {web/spec/strategy: null}
   - {name: Recreate without a disk, after: *recreate}
 
 harmless:

@@ -1,12 +1,12 @@
-//! Assumes a disk for one node where a change stops a rollout from sharing a claim.
+//! Assumes a disk for one node where a change decides whether a rollout shares a claim.
 //!
-//! Without its StorageClass, a claim that the base shares is assumed to allow that. But nobody adds `Recreate` beside
-//! such a volume for nothing, and the assumption must not make that repair look like a new outage.
+//! A missing StorageClass is assumed to allow sharing if the base shares any of its claims. But nobody puts `Recreate`
+//! beside a volume for nothing. The assumption must not turn that repair into an outage, or its revert into a gain.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use objects::Kind;
-use references::{Graph, Manifest};
+use references::{Graph, Manifest, ObjectId};
 use serde_json::{Value, json};
 
 use super::manifest::id;
@@ -22,7 +22,7 @@ impl Derived {
         if disks.is_empty() {
             return false;
         }
-        self.assumed.push("a claim that the change stops sharing in rollouts is a disk for one node".to_owned());
+        self.assumed.push("a claim that the rollouts of only one revision share is a disk for one node".to_owned());
 
         let names = BTreeSet::from_iter(disks.iter().map(id));
         self.manifests.retain(|manifest| !names.contains(&id(manifest)));
@@ -37,28 +37,34 @@ fn invent_disks(manifests: &[Value], change: &[&Value]) -> Vec<Value> {
     let mut after = BTreeMap::new();
     after.extend(before.iter().chain(change).map(|manifest| (id(manifest), *manifest)));
     let after = Vec::from_iter(after.into_values());
-    let still_shared = BTreeSet::from_iter(shared_claims(&after).into_iter().map(id));
-    let still_mounted = BTreeSet::from_iter(after.iter().flat_map(|it| Manifest(it).list_mounted_claims()));
+    let [old_shared, new_shared] =
+        [&before, &after].map(|all| shared_claims(all).into_iter().map(|it| Manifest(it).id()));
+    let shared_once = &BTreeSet::from_iter(old_shared) ^ &BTreeSet::from_iter(new_shared);
+    // Pods that share a claim all the time would not start on a disk.
+    let of_one_pod = &list_claims_of_one_pod(&before) & &list_claims_of_one_pod(&after);
 
-    // The base would not start on a disk that several pods need all the time.
+    let graph = Graph::of(manifests.iter().map(Manifest));
+    let default = graph.manifests().iter().find(|it| it.annotation(IS_DEFAULT).text() == "true");
+    let mut disks = Vec::new();
+    for claim in shared_once.intersection(&of_one_pod).filter_map(|claim| graph.find(*claim)) {
+        if let Some(storage) = find_assumed_storage(claim, default.map_or("", |class| class.name()), &graph)
+            && storage.get("provisioner").text() != DISKS
+        {
+            disks.push(describe_disk(claim, storage));
+        }
+    }
+    disks
+}
+
+fn list_claims_of_one_pod<'a>(manifests: &[&'a Value]) -> BTreeSet<ObjectId<'a>> {
     let mut has_one_pod = BTreeMap::new();
     for user in manifests {
         for claim in Manifest(user).list_mounted_claims() {
             has_one_pod.entry(claim).and_modify(|is_one| *is_one = false).or_insert(!has_many_pods(user));
         }
     }
-
-    let graph = Graph::of(manifests.iter().map(Manifest));
-    let default = graph.manifests().iter().find(|it| it.annotation(IS_DEFAULT).text() == "true");
-    let mut disks = Vec::new();
-    for claim in shared_claims(&before).into_iter().map(Manifest) {
-        let is_freed = !still_shared.contains(&id(claim.0)) && still_mounted.contains(&claim.id());
-        if is_freed && has_one_pod.get(&claim.id()) == Some(&true) {
-            let storage = find_assumed_storage(claim, default.map_or("", |class| class.name()), &graph);
-            disks.extend(storage.map(|storage| describe_disk(claim, storage)));
-        }
-    }
-    disks
+    has_one_pod.retain(|_, is_one| *is_one);
+    has_one_pod.into_keys().collect()
 }
 
 /// `storage` is the assumed volume of the claim, or its assumed class.
