@@ -96,7 +96,8 @@ impl<'a> Repeats<'a> {
             is_constant &= has_finding(here, &finding.who, finding) && !has_finding(there, who, finding);
             fewest_here = count_waiting(here).min(fewest_here);
             most_there = count_waiting(there).max(most_there);
-            if !is_constant && most_there > 0 && fewest_here <= most_there {
+            let must_recur = most_there > 0 || Severity::of(finding) < Severity::LastingOutage;
+            if must_recur && !is_constant && fewest_here <= most_there {
                 return Ok(true);
             }
             if most_there == 0 && fewest_here > 0 && turn + 1 == FEW {

@@ -1,7 +1,7 @@
 //! Assumes a disk for one node where a change decides whether a rollout shares a claim.
 //!
-//! A missing StorageClass is assumed to allow sharing if the base shares any of its claims. But nobody puts `Recreate`
-//! beside a volume for nothing. The assumption must not turn that repair into an outage, or its revert into a gain.
+//! A missing StorageClass is assumed to allow sharing if the base shares any of its claims. But `Recreate` beside a
+//! volume suggests a disk. The assumption must not turn that repair into an outage, or its revert into a gain.
 
 use std::collections::{BTreeMap, BTreeSet};
 
