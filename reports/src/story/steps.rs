@@ -120,6 +120,8 @@ pub(super) enum Action {
     /// A kubelet ends the pod's sync that was under way, before it acts on something new.
     FinishesSync,
     Stops,
+    /// A kubelet finds that a pod's containers have exited by themselves.
+    StopsSandbox,
     /// Anything else: the record's type.
     Other(&'static str),
 }
@@ -155,6 +157,10 @@ impl Action {
 
     pub fn is_limited(&self) -> bool {
         matches!(self, Action::WaitsFor(_))
+    }
+
+    fn is_exit(&self) -> bool {
+        matches!(self, Action::Runs { .. }) || matches!(self, Action::Until(it) if it.step == ContainerStep::Exited)
     }
 
     pub fn is_back_off(&self) -> bool {
@@ -446,6 +452,7 @@ impl Grouping<'_> {
                 PodStep::ContainerExited if self.step_before(link).is_none() => {
                     Action::Runs { container: detail.clone() }
                 }
+                PodStep::Terminated if last.is_some_and(Action::is_exit) => Action::StopsSandbox,
                 PodStep::Terminated => Action::Stops,
                 _ => return None,
             },

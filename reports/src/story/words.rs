@@ -5,6 +5,7 @@ use objects::Kind;
 use protocol::client::Agent;
 use protocol::request::{Subresource, Verb};
 use protocol::trace::note::{Change, ContainerNote, ContainerStep};
+use references::Field;
 use serde_json::Value;
 
 use super::limits::Limit;
@@ -12,7 +13,7 @@ use super::log::{Act, Entry, Log, Object, Place};
 use super::states::{State, reached};
 use super::steps::{Action, Span, WAIT};
 use crate::account::Target;
-use crate::duration::short;
+use crate::duration::{SECOND, short};
 use crate::history::wanted::find_condition;
 
 /// An object as in `Pod web-0`, with its namespace if that is another one than `namespace`.
@@ -63,7 +64,7 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         Action::Waits if let Some(why) = find_eviction(log, span) => {
             format!("runs {subject} until it evicts it: {why}")
         }
-        Action::Waits if lasts_min_ready_seconds(log, span) => format!("waits for the minReadySeconds of {subject}"),
+        Action::Waits if ends_with_available_pod(log, span) => format!("waits for the minReadySeconds of {subject}"),
         Action::Waits => waits(span.by, subject),
         Action::WaitsToBind if has_claim(log, span) => format!("waits for the volumes of {subject} before it binds"),
         Action::WaitsToBind => format!("waits before it binds {subject}"),
@@ -72,6 +73,9 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         Action::WaitsToLead => "waits until it is the leader".to_owned(),
         Action::IsDown => "is down".to_owned(),
         Action::Reconciles => format!("checks {subject}"),
+        Action::Sends { .. } if is_signing(log, span) => {
+            format!("answers {subject} in place of the controller manager's signer")
+        }
         Action::Sends { verb, subresource, before } => {
             let others = if *before == 1 { "write" } else { "writes" };
             let before = if *before > 0 { format!(", after {before} other {others}") } else { String::new() };
@@ -101,6 +105,7 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         Action::Runs { container } => format!("runs container {container} until it exits"),
         Action::FinishesSync => format!("finishes its sync of {subject}, such as a pull or a hook"),
         Action::Stops => of("stops the containers", ""),
+        Action::StopsSandbox => format!("notices the exit, and stops the sandbox of {subject}"),
         Action::Other(what) => (*what).replace('-', " "),
     }
 }
@@ -108,6 +113,12 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
 /// The object of a step as it was at an instant; `None` if the run has not kept it. [ns]
 fn find_version(log: &Log<'_>, span: &Span, at: i64) -> Option<Value> {
     log.versions_of(&log.objects()[span.object? as usize])?.at(at.max(0) as u64)
+}
+
+/// The simulated API server signs certificates itself, which a reader must not take for Kubernetes' design.
+fn is_signing(log: &Log<'_>, span: &Span) -> bool {
+    let kind = span.object.map(|object| log.objects()[object as usize].kind);
+    matches!(span.by, Agent::ApiServer(_)) && kind == Some(Kind::CERTIFICATE_REQUEST)
 }
 
 fn has_claim(log: &Log<'_>, span: &Span) -> bool {
@@ -131,11 +142,24 @@ fn find_eviction<'l>(log: &'l Log<'_>, span: &Span) -> Option<&'l str> {
     pod.eviction.as_ref()?.1.split(". ").next()
 }
 
-/// Whether a wait is as long as the workload's `minReadySeconds`, which count from a time in whole seconds.
-fn lasts_min_ready_seconds(log: &Log<'_>, span: &Span) -> bool {
-    const SECOND: i64 = 1_000_000_000;
-    let seconds = find_version(log, span, span.end).and_then(|workload| workload["spec"]["minReadySeconds"].as_i64());
-    seconds.is_some_and(|seconds| seconds > 0 && (span.end - span.start - seconds * SECOND).abs() < SECOND + WAIT)
+/// Whether a workload's status has a ready pod that is not available during a wait, and counts that pod afterwards.
+/// Only `minReadySeconds` make a difference between the two numbers.
+fn ends_with_available_pod(log: &Log<'_>, span: &Span) -> bool {
+    let Some(before) = find_version(log, span, span.end) else { return false };
+    let Some(after) = find_version(log, span, span.end + WAIT) else { return false };
+    let (ready, available) = match span.by {
+        Agent::DaemonSetController => ("status.numberReady", "status.numberAvailable"),
+        Agent::DeploymentController => return false,
+        _ => ("status.readyReplicas", "status.availableReplicas"),
+    };
+    let read_number = |workload: &Value, field: &str| Field(workload).get(field).0.as_i64().unwrap_or(0);
+    let were_available = read_number(&before, available);
+
+    // A controller that hangs looks later than its timer says. That of DaemonSets adds a second to the timer.
+    let timer = (read_number(&before, "spec.minReadySeconds") + 1) * SECOND as i64;
+    read_number(&before, ready) > were_available
+        && read_number(&after, available) > were_available
+        && span.end - span.start <= timer + WAIT
 }
 
 /// Whether the request of a write is for the object itself, and not for its status or another part.

@@ -44,6 +44,30 @@ fn a_rollout_ends_when_wait_says_so() {
 }
 
 #[test]
+fn min_ready_seconds_are_named_only_for_a_pod_that_waits_to_be_available() {
+    let script = r#"cluster(#{ nodes: 1 });
+        kubectl("create deployment web --image=nginx:1.27 --replicas=0");
+        kubectl(`patch deployment web -p '{"spec": {"minReadySeconds": 5}}'`);
+        run_for("1s");
+        during("5s", || hang("kube-controller-manager"));
+        kubectl("scale deployment web --replicas=1");
+        wait("deployment/web", "rolled out");"#;
+    insta::assert_snapshot!(ask(&run("min-ready", script), &["deployment/web RolledOut"]));
+}
+
+#[test]
+fn the_signer_of_a_certificate_is_named() {
+    let script = r#"cluster(#{ nodes: 1 });
+        let request = shell(`openssl genrsa -out key.pem 2048
+            openssl req -new -key key.pem -subj /CN=reader | base64 -w0`).stdout;
+        apply(`{ apiVersion: certificates.k8s.io/v1, kind: CertificateSigningRequest, metadata: { name: reader },
+            spec: { request: "${request}", signerName: kubernetes.io/kube-apiserver-client, usages: [client auth] } }`);
+        kubectl("certificate approve reader");
+        run_for("1s");"#;
+    insta::assert_snapshot!(ask(&run("signer", script), &["csr/reader"]));
+}
+
+#[test]
 fn steps_name_volumes_deadlines_and_changes_of_labels() {
     let script = r#"cluster(#{ like: "kind", nodes: 1 });
         apply(`{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data },
