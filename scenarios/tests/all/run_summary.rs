@@ -67,6 +67,20 @@ const RUNS: &[(&str, &str)] = &[
         r#"traffic("service/web", #{ rps: 20 }); run_for("2s");
         fork().run(|| { kubectl("scale deployment web --replicas=0"); run_for("5s"); });"#,
     ),
+    (
+        "pods of one name",
+        r#"kubectl("run a --image=busybox:1.36 -- true"); run_for("60s"); kubectl("delete pod a");
+        kubectl("run a --image=busybox:1.36 -- false"); run_for("10s"); kubectl("delete pod a");
+        for round in 0..2 {
+            kubectl("run a --image=busybox:1.36 --restart=Never -- false"); run_for("20s"); kubectl("delete pod a");
+        }"#,
+    ),
+    (
+        "a deleted mirror pod",
+        r#"static_pod("worker-1", `{ apiVersion: v1, kind: Pod, metadata: { name: own },
+            spec: { containers: [{ name: web, image: "nginx:1.27" }] } }`);
+        run_for("30s"); mark("delete"); kubectl("delete pod own-worker-1"); run_for("20s");"#,
+    ),
     ("only objects", r#"mark("settings"); kubectl("create configmap a"); run_for("1s");"#),
 ];
 
@@ -92,6 +106,18 @@ fn the_chart_the_report_and_the_json_have_the_same_sentence() {
     assert!(folder.read("out/x/resilience.txt").contains(sentence));
     assert!(folder.read("out/x/resilience.json").contains(sentence));
     assert!(folder.read("out/x/timeline.svg").contains(sentence));
+}
+
+#[test]
+fn only_a_rollout_in_the_chart_has_a_new_version() {
+    let folder = Folder::new("run-summary-versions");
+    let roll_out = r#"kubectl("set env deployment web A=b"); wait("deployment/web", "rolled out");"#;
+    let scale = r#"kubectl("scale deployment web --replicas=14"); run_for("20s");"#;
+    for (set_up, lesson, has_new_version) in [(roll_out, scale, false), (scale, roll_out, true)] {
+        folder.write("x.rhai", &format!("{WEB}{set_up} mark(\"go\"); {lesson}"));
+        folder.run("run x.rhai --format svg").ends(0);
+        assert_eq!(folder.read("out/x/timeline.svg").contains("new version"), has_new_version, "{lesson}");
+    }
 }
 
 #[test]

@@ -46,6 +46,8 @@ pub(in crate::drawing) struct Workload {
     pub is_partial: bool,
     /// Whether `pods` is complete. Of a saved cluster the trace has only those that change, and it may have none.
     pub has_all_pods: bool,
+    /// Whether its pods are only the mirrors of a static pod.
+    pub is_static_pod: bool,
     /// The desired pods; empty for Jobs, and if they are not known.
     pub wanted: Steps,
     /// In order of creation.
@@ -216,6 +218,7 @@ impl Workload {
             account: account::Workload::default(),
             is_partial: false,
             has_all_pods: false,
+            is_static_pod: false,
             wanted: Vec::new(),
             pods: Vec::new(),
             versions: 1,
@@ -241,10 +244,19 @@ impl Workload {
         self.versions = versions.len().max(1);
     }
 
-    /// Whether its pods of a period are of several versions.
+    /// Whether its pods of a period are of several versions. Those that an earlier rollout has deleted do not count.
     pub fn is_mixed(&self, period: Period) -> bool {
-        let mut numbers = self.pods_in(period).map(|pod| pod.version_number);
+        let staying = self.pods_in(period).filter(|pod| !pod.is_deleted_before(period.0));
+        let mut numbers = staying.map(|pod| pod.version_number);
         self.versions > 1 && numbers.next().is_some_and(|first| numbers.any(|other| other != first))
+    }
+
+    /// If a user has created a pod again under one name: the pods of that name in a period. They are unrelated.
+    pub fn list_namesakes(&self, period: Period) -> Vec<&Pod> {
+        if self.kind != Kind::Pod || self.is_static_pod || self.pods_in(period).nth(1).is_none() {
+            return Vec::new();
+        }
+        self.pods_in(period).collect()
     }
 
     pub fn is_system(&self) -> bool {
@@ -521,6 +533,7 @@ impl Reader {
                 Some(known) => workload.read_account(known),
                 None => workload.count_pods(self.end),
             }
+            workload.is_static_pod = is_static_pod(&workload, &known);
             workload.number_versions();
             workload.unsettled = unsettled(&workload, &changes, self.end);
             workload
@@ -539,6 +552,17 @@ type Known<'a> = BTreeMap<(Kind, Key), &'a account::Workload>;
 fn name(subject: &Subject) -> (Kind, Key) {
     let other = if subject.kind == Subject::STATIC_POD { Kind::Pod } else { Kind::ReplicaSet };
     (Kind::from_name(&subject.kind).unwrap_or(other), subject.key())
+}
+
+/// The account names a static pod without its node. In a run without an account, only those of the system are known.
+fn is_static_pod(workload: &Workload, known: &Known<'_>) -> bool {
+    if workload.kind != Kind::Pod {
+        return false;
+    }
+    let node = workload.pods.first().and_then(|pod| pod.node.as_deref());
+    let name = node.and_then(|node| workload.key.name.strip_suffix(node)?.strip_suffix('-'));
+    let listed = name.and_then(|name| known.get(&(Kind::Pod, Key::new(&workload.key.namespace, name))));
+    workload.is_system() || listed.is_some_and(|listed| listed.subject.kind == Subject::STATIC_POD)
 }
 
 /// The workload of a pod. The trace has no owners, so it goes by the name.

@@ -142,7 +142,7 @@ fn effect(command: &Command, workload: &Workload, until: u64) -> Option<Finding>
         pods().map(leaves).min().filter(|at| *at <= command.end + 5 * REACTION)?;
         if let Some(again) = workload.pods.iter().find(|pod| within(pod.life().0, (gone, until)))
             && let Some(process) = again.node.as_deref().and_then(|node| name.strip_suffix(node))
-            && workload.is_system()
+            && workload.is_static_pod
         {
             return Some(follow(command, What::Mirrored, process.trim_end_matches('-'), again.life().0));
         }
@@ -376,8 +376,9 @@ fn deleted(facts: &Facts, command: &Command, period: Period) -> Option<Finding> 
         let is_creation = |it: &Write| it.kind == write.kind && it.key == write.key && it.at + REPLY >= again;
         let mut later = facts.changes((start + 1, again + 1));
         let creator = later.find(|it| !it.is_real && it.writes.iter().any(is_creation));
-        let back = finding(What::Recreated, again).with("next", creator.map(|it| Text(it.name())));
-        return Some(back.weigh_if(creator.is_some(), 41));
+        let back = finding(What::Recreated, again);
+        let Some(creator) = creator else { return Some(back) };
+        return Some(Finding { weight: 41, measure: None, ..back.with("next", Text(creator.name())) });
     }
     if write.kind != Kind::Namespace {
         return (gone - start > REACTION).then(|| finding(What::ObjectGone, gone));

@@ -25,6 +25,8 @@ pub(in crate::drawing) struct Finding {
     pub workloads: Vec<usize>,
     /// The same for components.
     pub components: Vec<usize>,
+    /// If several pods have had the name of its pod: which of them is meant, from 1, and their number.
+    pub namesake: Option<(usize, usize)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,6 +70,7 @@ impl Finding {
             brackets: Vec::new(),
             workloads: Vec::new(),
             components: Vec::new(),
+            namesake: None,
         }
     }
 
@@ -115,6 +118,9 @@ impl Finding {
             let words = part.split('|').find_map(|choice| self.fill_in(choice));
             debug_assert!(words.is_some() || place % 2 == 1, "{self:?} lacks a value for {part:?}");
             sentence.extend(words);
+        }
+        if let Some((place, all)) = self.namesake {
+            sentence += &format!(" (pod {place} of {all} with that name)");
         }
         sentence
     }

@@ -122,7 +122,7 @@ table! {
     Stalled 54 Command "The rollout of {subject} [exceeds its progress deadline {length} {after}|does not finish]\
         [; {next} replaces it]"
     Mirrored 50 Command "Deleting its mirror pod does not stop {subject}: the kubelet lists it again after {length}"
-    Recreated 49 Objects "{subject} is back {length} {after}[; {next} creates it again]"
+    Recreated 49 Objects "{subject} [is deleted, and {next} creates it anew|is back {length} {after}]"
     AllStarted 48 Command "{amount} of {subject} ready {length} {after}"
     ScaledUp 47 Command "{amount} of {subject} ready {length} {after}"
     ScaledBack 47 Command "{subject} is back at {amount} {length} {after}"

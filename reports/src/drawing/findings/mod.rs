@@ -98,6 +98,15 @@ impl Finding {
         matches!(self.what, What::Started | What::AllStarted | What::Completed) && self.workloads.iter().all(is_add_on)
     }
 
+    fn find_namesake(&self, facts: &Facts, period: Period) -> Option<(usize, usize)> {
+        let [place] = self.workloads[..] else { return None };
+        let is_about_pod = matches!(self.topic, Topic::Command | Topic::Containers | Topic::Pods | Topic::Scheduling)
+            && !matches!(self.what, What::CrashLoop | What::DrainHeld | What::Drained | What::Tainted);
+        let pods = facts.workloads[place].list_namesakes(period);
+        let created = pods.partition_point(|pod| pod.life().0 < self.period.1);
+        (is_about_pod && created > 0).then_some((created, pods.len()))
+    }
+
     /// Whether the same happens to the same subject for the same cause.
     fn repeats(&self, other: &Finding) -> bool {
         let is_same_command = !matches!(self.cause, Some(Cause::Command(_))) || self.cause == other.cause;
@@ -144,8 +153,11 @@ pub(super) fn of(facts: &Facts, period: Period, set_up: bool) -> Vec<Finding> {
     found.extend(traffic::findings(facts, period, ceiling));
 
     found.retain(|finding| !finding.installs_add_on(facts));
-    for finding in found.iter_mut().filter(|finding| finding.period.1 <= begins) {
-        finding.weight = finding.weight.min(SET_UP);
+    for finding in &mut found {
+        finding.namesake = finding.find_namesake(facts, period);
+        if finding.period.1 <= begins {
+            finding.weight = finding.weight.min(SET_UP);
+        }
     }
     // The set-up is not the title just because no rule has anything to say about the lesson.
     if begins > period.0 && found.iter().all(|finding| finding.weight <= SET_UP) {

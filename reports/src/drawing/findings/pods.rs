@@ -46,7 +46,8 @@ fn subject(workload: &Workload, pods: usize) -> String {
 
 fn rejected(workload: &Workload, period: Period) -> Option<Finding> {
     let rejections = workload.pods.iter().filter_map(|pod| Some((pod, pod.incidents.rejected.as_ref()?)));
-    let rejections: Vec<(&Pod, &(u64, String))> = rejections.filter(|(_, (at, _))| within(*at, period)).collect();
+    let most = if workload.kind == Kind::Pod { 1 } else { usize::MAX };
+    let rejections = Vec::from_iter(rejections.filter(|(_, (at, _))| within(*at, period)).take(most));
     let ((pod, (first, reason)), (_, (last, _))) = (*rejections.first()?, *rejections.last()?);
     let alike = rejections.iter().filter(|(_, (_, other))| other == reason).count();
     let (what, reason) = match reason.as_str() {
@@ -63,7 +64,8 @@ fn failed(workload: &Workload, period: Period) -> Option<Finding> {
     let pods = workload.pods.iter().filter(|pod| pod.incidents.rejected.is_none());
     let failures =
         pods.filter_map(|pod| Some((pod.life().0, pod.first(State::Failed)?.0))).filter(|(_, at)| within(*at, period));
-    let failures: Vec<Period> = failures.collect();
+    let most = if workload.kind == Kind::Pod { 1 } else { usize::MAX };
+    let failures: Vec<Period> = failures.take(most).collect();
     let period = (failures.first()?.0.max(period.0), failures.iter().map(|one| one.1).max()?);
     let finding = Finding::new(What::PodsFailed, subject(workload, failures.len()), period).measured();
     Some(finding.with("back_offs", list_back_offs(&workload.retries(), period)))
@@ -194,8 +196,16 @@ fn refused(facts: &Facts, workload: &Workload, period: Period) -> Option<Finding
     is_held.then(|| finding.with("quota", quota).waiting(period, false).weigh_if(since < period.0, 15))
 }
 
+/// The restarts of pods that only share a name do not add up, so the period shrinks to the pod with the most.
+fn crop_to_most_restarts(workload: &Workload, period: Period) -> Period {
+    let namesakes = workload.list_namesakes(period);
+    let lives = namesakes.iter().map(|pod| (pod.life().0.max(period.0), pod.life().1.min(period.1)));
+    lives.max_by_key(|life| workload.restarts.iter().filter(|at| within(**at, *life)).count()).unwrap_or(period)
+}
+
 fn restarts(facts: &Facts, period: Period) -> Option<Finding> {
     let of = |workload: &Workload| -> Vec<u64> {
+        let period = crop_to_most_restarts(workload, period);
         workload.restarts.iter().copied().filter(|at| within(*at, period)).collect()
     };
     let alive = facts.own_workloads().filter(|(_, workload)| workload.exists_in(period) || !of(workload).is_empty());
@@ -203,6 +213,7 @@ fn restarts(facts: &Facts, period: Period) -> Option<Finding> {
         alive.map(|(place, workload)| (place, workload, of(workload))).collect();
     all.shared_sort_by_key(|(.., restarts)| Reverse(restarts.len()));
     let (place, worst, restarts) = all.first()?;
+    let period = crop_to_most_restarts(worst, period);
     let last = restarts.iter().copied().max()?;
     let first = restarts.iter().copied().min()?;
     let around = |at: u64| worst.unsettled.iter().filter(move |it| it.0 <= at + SECOND && at <= it.1 + SECOND);
@@ -227,6 +238,7 @@ fn restarts(facts: &Facts, period: Period) -> Option<Finding> {
 /// A finding of its own, so that the one about restarts is the same without a full trace.
 fn crash_loop(facts: &Facts, restarts: &Finding, period: Period) -> Option<Finding> {
     let [place] = restarts.workloads[..] else { return None };
+    let period = crop_to_most_restarts(&facts.workloads[place], period);
     let pod = facts.workloads[place].pods_in(period).max_by_key(|pod| pod.incidents.restarts.len())?;
     let finding = Finding { what: What::CrashLoop, weight: restarts.weight - 1, ..restarts.clone() };
     Some(finding.with("back_offs", list_back_offs(&pod.back_offs(), period)?))

@@ -296,7 +296,7 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
             });
         }
 
-        let is_mixed = workload.is_mixed(choice.frame.shown);
+        let is_mixed = workload.is_mixed(choice.frame.own);
         let mut by_name: Lookup<&Key, Vec<&Pod>> = Lookup::default();
         workload.pods.iter().for_each(|pod| by_name.entry(&pod.key).or_default().push(pod));
         for lives in by_name.into_values() {
@@ -376,12 +376,23 @@ fn numbers(choice: &Choice<'_>, workload: &Workload) -> Row {
         None => Some(Curve::of_steps("wanted", Stroke::Dashed, &workload.wanted, facts.end)),
     });
 
-    if let Some(newest) = pods.iter().map(|pod| pod.version_number).max().filter(|_| workload.is_mixed(shown)) {
+    if workload.is_mixed(choice.frame.own)
+        && let Some(newest) = find_new_version(&pods)
+    {
         let new = pods.iter().copied().filter(|pod| pod.version_number == newest);
         let steps = counts(new, facts.end, |state| state == State::Ready);
         plot.curves.push(Curve::of_steps("new version", Stroke::Strong, &steps, facts.end));
     }
     Row::plot(format!("pods of {}", workload.name()), Group::Pods, plot)
+}
+
+/// The newest version, if an older version was ready before it. A template that is edited right after its creation has
+/// no old version for a reader.
+fn find_new_version(pods: &[&Pod]) -> Option<usize> {
+    let newest = pods.iter().map(|pod| pod.version_number).max()?;
+    let began = pods.iter().find(|pod| pod.version_number == newest)?.life().0;
+    let mut ready = pods.iter().filter_map(|pod| pod.first(State::Ready));
+    ready.any(|(since, _)| since <= began).then_some(newest)
 }
 
 /// `is_mixed`: whether the chart has several versions of the workload.

@@ -325,7 +325,7 @@ impl Changes<'_> {
             if nodes.is_empty() || pods.iter().all(|pod| old.get(*pod) == new.get(*pod)) {
                 continue;
             }
-            let name = format!("{} {}", workload.kind.name(), workload.key.name);
+            let name = format!("{} {}", workload.kind.name(), workload.name());
             match nodes.iter().filter(|node| node.is_empty()).count() {
                 0 if pods.iter().any(|pod| old.contains_key(*pod) || self.has_say_in_node(pod)) => {
                     steered.push(format!("{name} is on {}", name_nodes(&nodes)));
