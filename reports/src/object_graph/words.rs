@@ -102,7 +102,14 @@ pub(crate) fn summarize_labels(object: Manifest<'_>) -> String {
 fn describe_port(port: Field<'_>) -> String {
     let own = write_port(port.get("port"));
     let target = write_port(port.get("targetPort"));
-    if target.is_empty() || target == own { format!("port {own}") } else { format!("port {own} → {target}") }
+    let mut text = format!("port {own}");
+    if !target.is_empty() && target != own {
+        text += &format!(" → {target}");
+    }
+    if port.get("nodePort").is_set() {
+        text += &format!(" (node port {})", write_port(port.get("nodePort")));
+    }
+    text
 }
 
 /// `get, list on pods`
