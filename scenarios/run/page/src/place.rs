@@ -223,6 +223,9 @@ fn opens(words: &[&str]) -> Option<Place> {
     let shell = |word: &&str| word.ends_with("sh") || CLIENTS.contains(&word.rsplit('/').next().unwrap_or(word));
     match *program {
         "kubectl" | "k" => {
+            // The options of the next program in a pipe are not those of kubectl.
+            let pipe = arguments.iter().take_while(|word| **word != "--").position(|word| *word == "|");
+            let arguments = &arguments[..pipe.unwrap_or(arguments.len())];
             let end = arguments.iter().position(|word| *word == "--").unwrap_or(arguments.len());
             let (options, inside) = arguments.split_at(end);
             let verb = options.iter().find(|word| matches!(**word, "attach" | "debug" | "exec" | "run"))?;
