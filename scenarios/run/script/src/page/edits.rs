@@ -124,8 +124,11 @@ impl Following {
         if let Some(whole) = whole {
             self.note_saved(path, shown[whole].0, LessonAssumption::FileContent);
         }
+        let unedited = text.clone();
         for (shown_at, excerpt, _) in excerpts {
-            if let Some(new) = self.edit_manifest(path, &text, *shown_at, excerpt) {
+            if !self.take_quote(&unedited, *shown_at, excerpt)
+                && let Some(new) = self.edit_manifest(path, &text, *shown_at, excerpt)
+            {
                 text = new;
             }
         }
@@ -136,6 +139,7 @@ impl Following {
     /// Makes the changes that the page shows without a name in the `lines` between two applies of a file.
     pub fn save_unnamed_excerpts(&mut self, session: &mut Session, at: TerminalId, path: &str, lines: Range<usize>) {
         let page = self.run.page.clone();
+        let mut unedited = None;
         for step in page.steps.iter().filter(|step| lines.contains(&step.line())) {
             let Step::File { line, names, example: None, text, .. } = step else { continue };
             let is_newer = self.saved.get(path).copied().max(self.written_at(path)) < Some(*line);
@@ -144,11 +148,21 @@ impl Following {
                 && !is_whole(text)
                 && !self.used.contains(line)
                 && let Some(old) = session.read_file(at, path).filter(|old| is_whole(old))
+                && !self.take_quote(unedited.get_or_insert_with(|| old.clone()), *line, text)
                 && let Some(new) = self.edit_manifest(path, &old, *line, text)
             {
                 session.save_file(at, path, new.into_bytes());
             }
         }
+    }
+
+    /// Whether an excerpt shows a file as it was before its edits, as below "instead of this". It undoes none of them.
+    fn take_quote(&mut self, unedited: &str, line: usize, excerpt: &str) -> bool {
+        let is_quote = place_excerpt(unedited, excerpt) == Placement::Quoted;
+        if is_quote {
+            self.used.insert(line);
+        }
+        is_quote
     }
 
     /// A manifest with the excerpt in a line of the page; `None` if that changes nothing.

@@ -27,6 +27,22 @@ struct Candidate {
     shared: usize,
 }
 
+impl Candidate {
+    /// Whether the author may mean this place although the `best` has more of the fields: the text may add limits to
+    /// the container that has none, or a label to the object and not to its template.
+    fn is_rival_of(&self, best: &Candidate) -> bool {
+        let is_sibling = self.find_list().is_some() && self.find_list() == best.find_list();
+        let is_whole_object = self.path.is_empty() && self.shared > 0;
+        self.document == best.document && self.path != best.path && (is_sibling || is_whole_object)
+    }
+
+    /// The path of the list of which it is an item.
+    fn find_list(&self) -> Option<&str> {
+        let (list, last) = self.path.rsplit_once('/')?;
+        last.parse::<usize>().is_ok().then_some(list)
+    }
+}
+
 /// Whether a line of an excerpt stands for what is left out.
 pub(super) fn is_ellipsis(line: &str) -> bool {
     matches!(line.trim().trim_start_matches(['#', ' ']), "..." | "[...]" | "(...)" | "…" | "[…]")
@@ -46,21 +62,25 @@ pub(super) fn place_excerpt(manifest: &str, excerpt: &str) -> Placement {
         }
     }
 
-    let mut found = search.found;
+    let mut found = Vec::from_iter(&search.found);
     let most = found.iter().map(|candidate| candidate.shared).max();
     found.retain(|candidate| Some(candidate.shared) == most);
     // A template has `metadata` and `spec` too, but an excerpt of those would show the way there.
     if found.iter().any(|candidate| candidate.path.is_empty()) {
         found.retain(|candidate| candidate.path.is_empty());
     }
-    let is_quote = |candidate: &Candidate| {
+    let is_quote = |candidate: &&Candidate| {
         objects[candidate.document].pointer(&candidate.path).is_some_and(|place| contains(place, &part))
     };
     match &found[..] {
         [] => Placement::None,
         _ if found.iter().any(is_quote) => Placement::Quoted,
         [only] => {
-            merge(objects[only.document].pointer_mut(&only.path).expect("the search has been there"), &part);
+            let place = objects[only.document].pointer_mut(&only.path).expect("the search has been there");
+            if !shares_name(place, &part) && search.found.iter().any(|other| other.is_rival_of(only)) {
+                return Placement::Ambiguous;
+            }
+            merge(place, &part);
             Placement::Changed(Vec::from_iter(objects.iter().map(kubectl::yaml_text)).join("---\n"))
         }
         _ => Placement::Ambiguous,
@@ -138,6 +158,19 @@ fn count_shared(whole: &Value, part: &Value) -> usize {
             part.iter().filter_map(|new| whole.iter().map(|old| count_shared(old, new)).max()).sum()
         }
         _ => 0,
+    }
+}
+
+/// Whether `part` names something that `whole` has at the same path, such as a variable.
+fn shares_name(whole: &Value, part: &Value) -> bool {
+    match (whole, part) {
+        (Value::Object(whole), Value::Object(part)) => part.iter().any(|(field, new)| {
+            whole.get(field).is_some_and(|old| field == "name" && old == new || shares_name(old, new))
+        }),
+        (Value::Array(whole), Value::Array(part)) => {
+            part.iter().any(|new| whole.iter().any(|old| shares_name(old, new)))
+        }
+        _ => false,
     }
 }
 
@@ -220,6 +253,20 @@ mod tests {
             ("labels: {tier: front}", "{name: A, value: a}, {name: B}", "app: web, tier: front"),
         ] {
             assert_eq!(place_excerpt(&old, excerpt), Placement::Changed(pod(env, labels)), "{excerpt}");
+        }
+    }
+
+    #[test]
+    fn only_a_name_decides_between_containers_or_for_the_template() {
+        let containers = "[{name: a, env: [{name: A}], resources: {limits: {cpu: 1}}}, {name: b}]";
+        let template = format!("{{metadata: {{labels: {{app: web}}}}, spec: {{containers: {containers}}}}}");
+        let web =
+            format!("apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: web}}\nspec: {{template: {template}}}");
+        for excerpt in ["resources: {limits: {cpu: 2}}", "metadata: {labels: {tier: front}}", "env: [{name: B}]"] {
+            assert_eq!(place_excerpt(&web, excerpt), Placement::Ambiguous, "{excerpt}");
+        }
+        for excerpt in ["env: [{name: A, value: a}]", "template: {metadata: {labels: {tier: front}}}"] {
+            assert!(matches!(place_excerpt(&web, excerpt), Placement::Changed(_)), "{excerpt}");
         }
     }
 
