@@ -15,11 +15,12 @@ pub(crate) struct Unsimulated(BTreeMap<String, LeftOut>);
 impl Unsimulated {
     /// Why the output of a command is not a reader's. `own` is the reason if its own programs lack something.
     pub fn reason(&mut self, command: &Command, own: Option<LeftOut>) -> Option<LeftOut> {
-        let (variables, files) = (assigned(&command.text), written(&command.text));
-        let reason = own.or_else(|| {
-            let read = words(&command.text).filter(|word| !files.contains(word)).map(str::to_owned);
-            read.chain(variables_read(&command.text)).find_map(|name| self.0.get(&name).cloned())
-        });
+        let files = written(&command.text);
+        let reason = own.or_else(|| list_read(&command.text, &files).iter().find_map(|name| self.0.get(name).cloned()));
+
+        let mut variables = assigned(&command.text);
+        // The exit code is a variable that every command computes.
+        variables.push(("?", true));
         let variables = variables.into_iter().map(|(name, is_computed)| (format!("${name}"), is_computed));
         for (name, is_computed) in variables.chain(files.into_iter().map(|file| (file.to_owned(), true))) {
             match reason.clone().filter(|_| is_computed) {
@@ -51,6 +52,17 @@ pub(crate) fn find_lack(command: &Command, outcome: &Outcome) -> Option<LeftOut>
     (notices.iter().any(counts) && !is_as_shown()).then_some(LeftOut::NotSimulated(None))
 }
 
+/// The files and variables that a command may read. Only its first call sees the exit code of the previous command.
+fn list_read(text: &str, written: &[&str]) -> Vec<String> {
+    const EXIT_CODE: &str = "$?";
+    let files = words(text).filter(|word| !written.contains(word) && *word != EXIT_CODE);
+    let mut names = Vec::from_iter(files.map(str::to_owned).chain(variables_read(text)));
+    if text.split([';', '&', '|', '\n']).next().is_some_and(|call| call.contains(EXIT_CODE)) {
+        names.push(EXIT_CODE.to_owned());
+    }
+    names
+}
+
 fn words(text: &str) -> impl Iterator<Item = &str> {
     let words = text.split(|c: char| c.is_whitespace() || "\"'`=;()<>|&".contains(c));
     words.map(|word| word.trim_start_matches("./")).filter(|word| !word.is_empty())
@@ -66,11 +78,12 @@ pub(super) fn variables_read(text: &str) -> impl Iterator<Item = String> {
     names.map(|name| format!("${name}"))
 }
 
-/// The variables that a command sets, and whether it computes the value.
+/// The variables that a command sets, and whether it computes the value or chooses it by a condition.
 fn assigned(text: &str) -> Vec<(&str, bool)> {
     let assignments = text.split([' ', '\t', '\n', ';']).filter_map(|word| word.split_once('='));
     let named = assignments.filter(|(name, _)| !name.is_empty() && name.chars().all(is_in_name));
-    named.map(|(name, value)| (name, value.contains(['$', '`']))).collect()
+    let has_condition = text.contains("||") || matches!(words(text).next(), Some("if" | "case"));
+    named.map(|(name, value)| (name, has_condition || value.contains(['$', '`']))).collect()
 }
 
 /// The files into which a command writes its output, or copies another file.
@@ -99,6 +112,10 @@ mod tests {
             ("cat v.txt >/dev/null", None, true),
             ("cp v.txt w.txt", None, true),
             ("wc -l w.txt", None, true),
+            ("if helm version; then H=yes; else H=no; fi", Some("helm"), true),
+            ("echo $H", None, true),
+            ("echo $?", None, true),
+            ("true; echo $?", None, false),
             ("V=1; date > v.txt", None, false),
             ("echo $V; cat v.txt /dev/null", None, false),
         ] {
