@@ -3,7 +3,7 @@
 //! The simulated cluster is reached under any server address. `minikube`, `docker-desktop`, `kind-…` and other names of
 //! local clusters stand for it as well, so that commands written for such a cluster work here.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use api::json::{list, text};
@@ -61,9 +61,14 @@ pub(crate) fn is_admin(entry: &Value) -> bool {
     entry == admin || entry.get("client-key-data").is_some() && *entry == with_credentials(admin)
 }
 
-/// The kubeconfig files by path.
+/// The kubeconfig files.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Kubeconfigs(pub(crate) BTreeMap<String, Config>);
+pub struct Kubeconfigs {
+    /// By path.
+    pub(crate) files: BTreeMap<String, Config>,
+    /// The contexts of local clusters that have been deleted. They do not stand for the simulated cluster.
+    deleted: BTreeSet<String>,
+}
 
 impl Kubeconfigs {
     /// The files with their paths, as they are on disk.
@@ -73,13 +78,39 @@ impl Kubeconfigs {
 
     /// The same with a function for each text, as the credentials in it take time to sign.
     pub fn texts_for_later(&self) -> impl Iterator<Item = (String, impl FnOnce() -> String + use<>)> {
-        self.0.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
+        self.files.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
+    }
+
+    /// Removes what a tool for local clusters has written, as that tool does when it deletes its cluster.
+    #[doc(hidden)]
+    pub fn remove_local_cluster(&mut self) {
+        let Some(config) = self.files.get_mut(DEFAULT_FILE) else { return };
+        self.deleted.extend(config.contexts.keys().filter(|name| is_local(name)).cloned());
+        config.clusters.retain(|name, _| name != CLUSTER && !is_local(name));
+        config.users.retain(|name, _| name != ADMIN && !is_local(name));
+        config.contexts.retain(|name, _| name != CONTEXT && !is_local(name));
+        if !config.contexts.contains_key(&config.current_context) {
+            config.current_context.clear();
+        }
+    }
+
+    /// The files after a tool has created a new cluster with this name.
+    #[doc(hidden)]
+    pub fn renew_for_cluster(&self, name: &str) -> Kubeconfigs {
+        let mut deleted = self.deleted.clone();
+        for context in [name.to_owned(), format!("kind-{name}"), format!("k3d-{name}")] {
+            deleted.remove(&context);
+        }
+        Kubeconfigs { deleted, ..Kubeconfigs::default() }
     }
 }
 
 impl Default for Kubeconfigs {
     fn default() -> Self {
-        Kubeconfigs(BTreeMap::from([(DEFAULT_FILE.to_string(), Config::of_admin())]))
+        Kubeconfigs {
+            files: BTreeMap::from([(DEFAULT_FILE.to_string(), Config::of_admin())]),
+            deleted: BTreeSet::new(),
+        }
     }
 }
 
@@ -139,8 +170,8 @@ impl Config {
     }
 
     /// Adds the context that a tool for local clusters creates, if `name` is the name of one.
-    pub fn add_local(&mut self, name: &str) {
-        if is_local(name) && !self.contexts.contains_key(name) {
+    pub fn add_local(&mut self, name: &str, all: &Kubeconfigs) {
+        if is_local(name) && !self.contexts.contains_key(name) && !all.deleted.contains(name) {
             let admin = Config::of_admin();
             self.clusters.entry(name.into()).or_insert_with(|| admin.clusters[CLUSTER].clone());
             self.users.entry(name.into()).or_insert_with(|| admin.users[ADMIN].clone());

@@ -52,6 +52,7 @@ pub(super) fn check(call: &Call<'_>, acted: bool) -> Fallible<()> {
         if host.standing.is_empty() || host.standing.testing.is_some() {
             return Ok(());
         }
+        conclude_at_deletion(&mut host)?;
         let (now, version) = (host.now(), host.session()?.object_version());
         let next = host.standing.next();
         let standing = &mut host.standing;
@@ -80,6 +81,23 @@ pub(super) fn check(call: &Call<'_>, acted: bool) -> Fallible<()> {
     undecided.append(&mut standing.undecided);
     standing.undecided = undecided;
     failure.map_or(Ok(()), Err)
+}
+
+/// Decides the expectations about a cluster that has been deleted.
+fn conclude_at_deletion(host: &mut Host) -> Fallible<()> {
+    let Some(deleted) = host.find_deleted_cluster().map(Session::now) else { return Ok(()) };
+    for standing in std::mem::take(&mut host.standing.undecided) {
+        if standing.since > deleted {
+            host.standing.undecided.push(standing);
+            continue;
+        }
+        let (held, remark) = match standing.sort {
+            Sort::Always | Sort::Never => standing.conclusion(deleted),
+            Sort::Eventually | Sort::Within(_) => (false, " (not before the cluster was deleted)".to_owned()),
+        };
+        host.decide(&standing, held, &remark)?;
+    }
+    Ok(())
 }
 
 fn is_due(call: &Call<'_>, standing: &mut Standing, acted: bool) -> bool {

@@ -61,7 +61,7 @@ pub(crate) fn use_context(session: &mut Session, args: &Args) -> Step<()> {
         return Err(Failure::message("empty context names are not allowed").into());
     }
     let mut config = load(session, args)?.unwrap_or_default();
-    config.add_local(name);
+    config.add_local(name, &session.kubeconfigs);
     if !config.contexts.contains_key(name) {
         return Err(Failure::message(format!("no context exists with the name: \"{name}\"")).into());
     }
@@ -83,7 +83,7 @@ pub(crate) fn set_context(session: &mut Session, args: &Args) -> Step<()> {
         ([name], false) => name.clone(),
         _ => return Err(args.usage(format!("Unexpected args: [{}]", args.words.join(" "))).into()),
     };
-    config.add_local(&name);
+    config.add_local(&name, &session.kubeconfigs);
     let done = if config.contexts.contains_key(&name) { "modified" } else { "created" };
     let context = config.contexts.entry(name.clone()).or_insert_with(|| json!({"cluster": "", "user": ""}));
     for field in ["cluster", "user", "namespace"] {

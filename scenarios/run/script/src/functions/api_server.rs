@@ -9,11 +9,15 @@ use wavetank_engine::world::{ApiClientsFigures, CERTIFICATE_LIFETIME};
 use super::{Call, Function, Group, Receiver};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
+use crate::host::clusters::ClusterNumber;
 use crate::host::{Shared, borrow};
 
 /// A group of clients as a value of a script.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct ClientsHandle(u8);
+pub(super) struct ClientsHandle {
+    cluster: ClusterNumber,
+    group: u8,
+}
 
 pub(super) const FUNCTIONS: &[Function] = &[API_CLIENTS, API_SERVER, CERTIFICATES_EXPIRE];
 
@@ -99,7 +103,9 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
     for (name, read) in fields {
         let host = host.clone();
         engine.register_get(name, move |handle: &mut ClientsHandle| {
-            let figures = borrow(&host).session.as_ref().and_then(|session| session.world().api_clients(handle.0));
+            let host = borrow(&host);
+            let cluster = host.session.as_ref().map(|session| handle.cluster.find_cluster(session));
+            let figures = cluster.and_then(|cluster| cluster.world().api_clients(handle.group));
             read(figures.unwrap_or_default())
         });
     }
@@ -111,13 +117,16 @@ fn api_clients(call: &Call<'_>) -> Fallible<Dynamic> {
     let (group, text) =
         host.session()?.start_api_clients(&target, &asked).map_err(|text| Problem::with_lines(&text))?;
     host.say(Kind::Fault, &format!("↯ clients#{}: {text}", group + 1))?;
-    Ok(Dynamic::from(ClientsHandle(group)))
+    Ok(Dynamic::from(ClientsHandle { cluster: ClusterNumber::of_latest(host.session()?), group }))
 }
 
 /// `clients.end()`
 pub(super) fn stop(call: &Call<'_>, handle: ClientsHandle) -> Fallible<Dynamic> {
     let mut host = borrow(call.host);
-    host.session()?.world_mut().stop_api_clients(handle.0);
-    host.say(Kind::Fault, &format!("↯ clients#{} stop", handle.0 + 1))?;
+    if !handle.cluster.is_latest(host.session()?) {
+        return Ok(Dynamic::UNIT);
+    }
+    host.session()?.world_mut().stop_api_clients(handle.group);
+    host.say(Kind::Fault, &format!("↯ clients#{} stop", handle.group + 1))?;
     Ok(Dynamic::UNIT)
 }

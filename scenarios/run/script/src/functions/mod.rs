@@ -57,7 +57,7 @@ use rhai::{Dynamic, Engine, NativeCallContext};
 use crate::call::{Call, wrong_count};
 pub use crate::call::{Function, Group, Receiver};
 use crate::closures::inside;
-use crate::errors::Fallible;
+use crate::errors::{Fallible, Problem};
 use crate::host::{Shared, borrow, standstill};
 use crate::names::Vocabulary;
 use crate::values::{self, Cluster, Handle, printed_by_rhai};
@@ -170,12 +170,30 @@ fn call(
     }
     let call = Call { context, host, function, main, args };
     crate::standing::only_reads(host, function)?;
+    require_cluster(host, function)?;
     standstill::check(context, host, function.name)?;
     // Passed on as a panic, not as an error: a script must not catch it and go on with a broken cluster.
     panics::contain(|| effects::run_recorded(&call)).unwrap_or_else(|crash| {
         borrow(host).crashed_at.get_or_insert(call.place());
         crash.resume()
     })
+}
+
+/// A deleted cluster keeps its objects for the charts, so an expectation about them would hold without a reason.
+fn require_cluster(host: &Shared, function: &Function) -> Fallible<()> {
+    if borrow(host).find_deleted_cluster().is_none() {
+        return Ok(());
+    }
+    let needs_cluster = match function.name {
+        "end" | "explain" | "measure" | "shuffled" | "traffic_report" | "why" => false,
+        "differences" | "metrics" => true,
+        _ => matches!(function.group, Group::Controllers | Group::Faults | Group::Objects | Group::Waiting),
+    };
+    if needs_cluster {
+        let problem = Problem::new(format!("`{}` needs a cluster, and the cluster has been deleted", function.name));
+        return Err(problem.hint("move the call above the command that deletes the cluster").into());
+    }
+    Ok(())
 }
 
 #[cfg(test)]

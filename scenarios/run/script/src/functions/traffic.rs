@@ -1,6 +1,7 @@
 //! Requests of users to Services.
 
 use rhai::{Array, Dynamic, Engine, Map};
+use simulation::session::Session;
 use simulation::session::effects::Record;
 use simulation::session::traffic::LossWindow;
 use simulation::spec;
@@ -11,11 +12,15 @@ use wavetank_engine::traffic::{Flow, Loss, Obstacle};
 use super::{Call, Function, Group, Receiver};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
+use crate::host::clusters::ClusterNumber;
 use crate::host::{Shared, borrow};
 
 /// A stream of requests as a value of a script.
 #[derive(Clone, Copy, Debug)]
-pub(in super::super) struct TrafficHandle(pub usize);
+pub(in super::super) struct TrafficHandle {
+    cluster: ClusterNumber,
+    number: usize,
+}
 
 pub(super) const FUNCTIONS: &[Function] = &[TRAFFIC, CALLS, TRAFFIC_REPORT];
 
@@ -138,9 +143,15 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
 fn flow(host: &Shared, handle: TrafficHandle) -> Option<Flow> {
     let mut host = borrow(host);
     host.note_state_read();
-    let session = host.session.as_mut()?;
-    Record::of(session).read_flows.insert(handle.0);
-    session.flows().into_iter().nth(handle.0)
+    read_cluster(host.session.as_mut()?, handle).flows().into_iter().nth(handle.number)
+}
+
+/// Notes that the script has looked at a stream, and returns the cluster in which the stream has run.
+fn read_cluster(session: &mut Session, handle: TrafficHandle) -> &Session {
+    if handle.cluster.is_latest(session) {
+        Record::of(session).read_flows.insert(handle.number);
+    }
+    handle.cluster.find_cluster(session)
 }
 
 /// The map that may be the n-th argument.
@@ -160,7 +171,7 @@ fn calls(call: &Call<'_>) -> Fallible<Dynamic> {
     let words = spec.words();
     let number = session.start_calls(&from, &to, spec).map_err(|text| Problem::with_lines(&text))?;
     host.say(Kind::Fault, &format!("⇉ {from} calls {to}: {words}"))?;
-    Ok(Dynamic::from(TrafficHandle(number)))
+    Ok(Dynamic::from(TrafficHandle { cluster: ClusterNumber::of_latest(host.session()?), number }))
 }
 
 fn traffic(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -173,15 +184,18 @@ fn traffic(call: &Call<'_>) -> Fallible<Dynamic> {
     let number = session.start_traffic(&target, spec).map_err(|text| Problem::with_lines(&text))?;
     let name = session.flows().get(number).map(|flow| flow.spec.name.to_string()).unwrap_or_default();
     host.say(Kind::Fault, &format!("⇉ traffic {name} → {target}: {words}"))?;
-    Ok(Dynamic::from(TrafficHandle(number)))
+    Ok(Dynamic::from(TrafficHandle { cluster: ClusterNumber::of_latest(host.session()?), number }))
 }
 
 /// `traffic.stop()`; called by `stop`.
 pub(super) fn stop(call: &Call<'_>, handle: TrafficHandle) -> Fallible<Dynamic> {
     let mut host = borrow(call.host);
     let session = host.session()?;
-    session.stop_traffic(handle.0);
-    let name = session.flows().get(handle.0).map(|flow| flow.spec.name.to_string()).unwrap_or_default();
+    if !handle.cluster.is_latest(session) {
+        return Ok(Dynamic::UNIT);
+    }
+    session.stop_traffic(handle.number);
+    let name = session.flows().get(handle.number).map(|flow| flow.spec.name.to_string()).unwrap_or_default();
     host.say(Kind::Fault, &format!("⇉ traffic {name} stops"))?;
     Ok(Dynamic::UNIT)
 }
@@ -193,11 +207,11 @@ fn traffic_report(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     let mut host = borrow(call.host);
     host.note_state_read();
-    let session = host.session()?;
-    Record::of(session).read_flows.insert(handle.0);
+    let session = read_cluster(host.session()?, handle);
     let zero = session.zero();
-    let Some(flow) = session.flows().into_iter().nth(handle.0) else { return Ok(Dynamic::UNIT) };
-    let windows: Array = session.losses(handle.0).into_iter().map(|window| Dynamic::from(window_map(window))).collect();
+    let Some(flow) = session.flows().into_iter().nth(handle.number) else { return Ok(Dynamic::UNIT) };
+    let windows: Array =
+        session.losses(handle.number).into_iter().map(|window| Dynamic::from(window_map(window))).collect();
     let count = |count: u64| Dynamic::from(count as i64);
     let seconds = |took: Option<Duration>| took.map_or(Dynamic::UNIT, |took| Dynamic::from(took.as_secs_f64()));
     let service = &flow.spec.service;

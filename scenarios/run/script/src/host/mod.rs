@@ -5,9 +5,10 @@
 //!
 //! * `expectations` – those that are not decided yet; `notices` – remarks on commands that have ended.
 //! * `effects`, `commands` – whether what the script has asked for took effect.
-//! * `page_forks` – the parts of a page that run in a copy.
+//! * `page_forks` – the parts of a page that run in a copy; `clusters` – those that a command has ended.
 //! * `text` – the file with the current call; `standstill` – stops loops that wait without letting time pass.
 
+pub(super) mod clusters;
 mod commands;
 mod effects;
 pub(super) mod expectations;
@@ -25,7 +26,7 @@ use rhai::FnPtr;
 use simulation::duration;
 use simulation::number::with_commas;
 use simulation::project::ProjectFile;
-use simulation::session::workstation::{ClusterChange, CommandFacts};
+use simulation::session::workstation::CommandFacts;
 use simulation::session::{Exit, Nanos, ProcessId, Session, Started};
 use simulation::transcript::{Kind, Transcript};
 use verdict::outcome::Outcome;
@@ -384,7 +385,7 @@ impl Host {
 
     /// Prints a summary of all traffic, at the end of a run.
     pub fn report_traffic(&mut self) {
-        let flows = self.session.as_ref().map(Session::flows).unwrap_or_default();
+        let flows = self.find_deleted_cluster().or(self.session.as_ref()).map(Session::flows).unwrap_or_default();
         for flow in &flows {
             // A transcript that is full stays as it is.
             let _ = self.say(Kind::Output, &simulation::session::traffic::summary(flow));
@@ -449,10 +450,8 @@ impl Host {
     }
 
     fn add_facts(&mut self, process: ProcessId, facts: CommandFacts) {
-        if facts.cluster == Some(ClusterChange::Replaced) {
-            // The new cluster numbers its faults from the start.
-            self.faults.values_mut().for_each(|started| *started = Started::default());
-            self.schedule.retain(|_, plan| !matches!(plan, Plan::End(_)));
+        if let Some(change) = facts.cluster {
+            self.forget_cluster(change);
         }
         if let Some(following) = &mut self.page {
             following.note_new_facts(process);

@@ -65,7 +65,7 @@ impl Host {
     pub(super) fn expects_failure(&mut self, stderr: &str, place: &Place) -> bool {
         let broken = self.session.as_ref().is_some_and(|session| session.world().faults().next().is_some());
         // A lesson that deletes its cluster has cleaned up, and does not study an outage.
-        let is_deleted = self.session.as_ref().and_then(Session::clusters).is_some_and(|it| it.deleted().is_some());
+        let is_deleted = self.find_deleted_cluster().is_some();
         broken && failed::is_of_an_outage(stderr) && !is_deleted || self.is_result_checked(place)
     }
 

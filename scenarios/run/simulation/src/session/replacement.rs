@@ -81,6 +81,10 @@ pub(super) fn delete_cluster(session: &mut Session) {
         // A node may be off already.
         drop(session.crash(&format!("node/{}", node.name), false));
     }
+
+    Arc::make_mut(&mut session.kubeconfigs).remove_local_cluster();
+    let kubeconfigs = session.kubeconfigs.clone();
+    session.expect_hosts().write_kubeconfigs(&kubeconfigs);
 }
 
 /// Starts an empty cluster. Its trace begins now, and counts the time from the same zero.
@@ -103,10 +107,12 @@ pub(super) fn replace_cluster(session: &mut Session, plan: Plan) -> Result<(), S
     if let Some(recorder) = &mut session.recorder {
         recorder.go_on_in(&new.world);
     }
+    if let Some(name) = session.clusters().and_then(|clusters| clusters.name.as_deref()) {
+        new.kubeconfigs = Arc::new(session.kubeconfigs.renew_for_cluster(name));
+    }
     let policy = session.following.judging.policy.clone();
     swap_clusters(session, &mut new);
     session.set_policy(&policy);
-    session.kubeconfigs = new.kubeconfigs;
     session.effects.forget_entries();
 
     let kubeconfigs = session.kubeconfigs.clone();
@@ -159,6 +165,7 @@ fn stop_clients(session: &mut Session) {
 /// Exchanges the worlds, and all that has observed them.
 fn swap_clusters(one: &mut Session, other: &mut Session) {
     swap(&mut one.world, &mut other.world);
+    swap(&mut one.kubeconfigs, &mut other.kubeconfigs);
     swap(&mut one.present, &mut other.present);
     swap(&mut one.machine, &mut other.machine);
     swap(&mut one.sampler, &mut other.sampler);

@@ -17,7 +17,7 @@ const MAX_NODES: usize = 50;
 #[derive(Clone, Default)]
 pub struct Clusters {
     /// The name that a tool has given to the present cluster.
-    pub(super) name: Option<String>,
+    pub(in crate::session) name: Option<String>,
     /// Whether the reader's commands have changed an object in it.
     pub(super) is_used: bool,
     /// Whether a set-up, which the reader does not see, has run in it.

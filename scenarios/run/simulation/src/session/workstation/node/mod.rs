@@ -93,6 +93,11 @@ impl Hosts<'_> {
         self.set_default_node(0);
     }
 
+    pub(in crate::session) fn write_kubeconfigs(&mut self, kubeconfigs: &Arc<kubectl::Kubeconfigs>) {
+        let station = &mut *self.station;
+        station.kubeconfigs.update(kubeconfigs, &mut station.machine, "/");
+    }
+
     /// Gives a node its files, unless it has them.
     pub(super) fn open_node(&mut self, node: u32) {
         if self.station.nodes.opened.contains_key(&node) || node as usize >= self.world.setup().nodes.len() {
