@@ -67,6 +67,13 @@ $ kubectl exec box -- wget -qO /dev/null grafana:3000
 }
 
 #[test]
+fn an_option_behind_a_pipe_opens_no_shell_in_a_container() {
+    let pipe = "kubectl run web --image=nginx --dry-run=client -o name | grep -i WEB >> names.txt";
+    let commands = run(&Folder::new("students-pipe"), &format!("```sh\n{pipe}\ncat names.txt\n```\n"));
+    assert_eq!(commands, format!("$ {pipe}\n$ cat names.txt\npod/web\n"));
+}
+
+#[test]
 fn a_wrong_output_fails_whatever_a_program_prints() {
     let folder = Folder::new("students-words");
     folder.write("lab.md", "```console\n$ echo payments are not simulated\nall payments are done\n```\n");
@@ -134,6 +141,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web}
 spec:
+  replicas: 1
   selector: {matchLabels: {app: web}}
   template:
     metadata: {labels: {app: web}}
@@ -145,6 +153,10 @@ kubectl apply -f web.yaml
 Ask for more pods:
 ```yaml
 replicas: 2
+```
+instead of this:
+```yaml
+replicas: 1
 ```
 ```sh
 kubectl apply -f web.yaml
@@ -228,8 +240,116 @@ kubectl get nodes -o name
 fn an_expectation_about_a_deleted_cluster_does_not_pass() {
     let folder = Folder::new("students-deleted");
     let commands = "```sh\nkubectl run web --image=nginx:1.27\nkind delete cluster\n```\n";
-    folder.write("lab.md", &format!("{commands}<!-- wavetank: expect: pods().len() == 1 -->\n"));
-    folder.run("test lab.md").ends(2).says("the cluster has been deleted");
+    for code in ["expect: pods().len() == 1", "script: wait(\"pod/web\", \"Ready\")", "script: heal()"] {
+        folder.write("lab.md", &format!("{commands}<!-- wavetank: {code} -->\n"));
+        folder.run("test lab.md").ends(2).says("the cluster has been deleted");
+    }
+}
+
+#[test]
+fn handles_expectations_and_contexts_end_with_their_cluster() {
+    let script = r#"cluster(#{ like: "kind", nodes: 1 });
+        fn serve() {
+            kubectl("create deployment web --image=nginx:1.27");
+            kubectl("expose deployment web --port=80");
+            run_for("10s");
+            traffic("service/web", #{ rps: 10 })
+        }
+        let old = serve();
+        always(|| pods().len() == 1, "one pod");
+        eventually(|| pods().len() == 2, "two pods");
+        during("1s", || fail_requests("deployment/web", 1.0, 503));
+        run_for("5s");
+        shell("kind delete cluster; kubectl config current-context; kubectl get pods; grep -c server: ~/.kube/config");
+        run_for("5s");
+        print(`deleted: ${old.lost} of ${old.sent}`);
+        shell("kind create cluster >/dev/null; kubectl config current-context");
+        let next = serve();
+        old.stop();
+        run_for("2s");
+        print(`replaced: ${traffic_report(old).lost} of ${old.sent}; next: ${next.lost} of ${next.sent}`);"#;
+    let folder = Folder::new("students-handles");
+    folder.write("x.rhai", script);
+    folder.run("run x.rhai --format transcript").ends(1);
+    insta::assert_snapshot!(folder.read("out/x/transcript.txt"));
+}
+
+#[test]
+fn the_context_of_a_deleted_cluster_returns_only_with_its_name() {
+    let get = "kubectl --context kind-a get nodes -o name 2>&1";
+    let lesson = format!(
+        "```sh\nkind create cluster --name a\nkind delete cluster --name a\nkind create cluster --name b\n{get}\n\
+         kind delete cluster --name b\nkind create cluster --name a\n{get}\n```\n"
+    );
+    insta::assert_snapshot!(run(&Folder::new("students-contexts"), &lesson));
+}
+
+#[test]
+fn a_command_that_has_not_done_its_work_is_reported_whatever_its_exit_code() {
+    let lesson = "<!-- wavetank: cluster: nodes: 1 -->\n```sh\n\
+        for name in BAD_ good; do kubectl create namespace $name; done\n\
+        helm version; kubectl get pod absent\n\
+        kubectl get pod absent || true\n\
+        kubectl edit namespace good\n\
+        kubectl wait --for=create configmap/late --timeout=1h\n\
+        kubectl create configmap late\n\
+        kubectl wait --for=delete configmap/late --timeout=1h\n\
+        sleep 1d\n```\n";
+    let folder = Folder::new("students-incomplete");
+    folder.write("lab.md", lesson);
+    let test = folder.run("test lab.md").ends(1);
+    let failures = Vec::from_iter(test.stdout.lines().filter(|line| line.starts_with(' '))).join("\n");
+    let book = folder.run("book lab.md").ends(0);
+    insta::assert_snapshot!(format!("{}{failures}\n\n{}", test.stderr, book.stdout));
+}
+
+#[test]
+fn timeout_ends_a_watch_as_planned_and_a_wait_as_a_failure() {
+    let folder = Folder::new("students-timeout");
+    let start = "```sh\nkubectl run web --image=nginx:1.27\n";
+    insta::assert_snapshot!(run(&folder, &format!("{start}timeout -s INT 20 kubectl get pods -w\n```\n")));
+    folder.run("test lab.md --strict").ends(0);
+
+    folder.write("lab.md", &format!("{start}timeout 5 kubectl wait pod/web --for=delete\n```\n"));
+    folder.run("test lab.md").ends(1).says("fails with exit code 124");
+}
+
+#[test]
+fn a_test_names_the_outputs_that_it_has_not_compared() {
+    let folder = Folder::new("students-uncompared");
+    let lesson = "```console\n$ kubectl run shop --image=example.com/shop:1\npod/shop created\n\
+        $ kubectl logs shop\nlistening\n$ helm version\nv3\n$ helm list\nshop\n```\n\
+        <!-- wavetank: skip -->\n```console\n$ uptime\n3 days\n```\n";
+    folder.write("lab.md", lesson);
+    insta::assert_snapshot!(folder.run("test lab.md").ends(0).stderr);
+}
+
+#[test]
+fn a_chain_undoes_neither_a_cleanup_nor_an_announced_failure() {
+    let create = "# One\n```sh\nkubectl create configmap colors\nkubectl create configmap sizes\n```\n";
+    let read = "# Two\n```sh\nkubectl get configmap colors\n```\n";
+    let miss = "This will fail:\n```sh\nkubectl get configmap sizes\n```\n";
+    let courses = [
+        ("a missing object", "", read.to_owned()),
+        ("a cleanup", "## Tidy up\n```sh\nkubectl delete configmap colors\n```\n", read.to_owned()),
+        ("a deleted cluster", "## Tidy up\n```sh\nkind delete cluster\n```\n", read.to_owned()),
+        ("an announced failure", "", miss.to_owned()),
+        ("an announced failure, and another", "", format!("{miss}{read}")),
+    ];
+
+    let mut rules = String::new();
+    for (name, end, second) in courses {
+        let folder = Folder::new("students-chain-rules");
+        folder.write("1.md", &format!("{create}{end}"));
+        folder.write("2.md", &second);
+        folder.write("wavetank.toml", "[course]\nchapters = [\"1.md\", \"2.md\"]\n");
+        folder.run("book --converge").ends(0);
+        rules += &format!("== {name}\n");
+        if folder.files().iter().any(|file| file == "site/wavetank.draft.toml") {
+            rules += &folder.read("site/wavetank.draft.toml");
+        }
+    }
+    insta::assert_snapshot!(rules);
 }
 
 /// Three lessons in folders of their own. Each reads a file there, and needs the objects of those before it.

@@ -4,7 +4,8 @@
 //! the output nor the files depend on `--jobs`.
 //!
 //! * `args`, `find`, `plan` – which tests run, and with which settings.
-//! * `parallel` – the threads and the timeout; `trial` and `page` – one run; `flaky` – the runs of several seeds.
+//! * `parallel` – the threads and the timeout; `flaky` – the runs of several seeds.
+//! * `trial`, `page`, `page_warnings` – one run.
 //! * `suite` – acts on each result, with `review`, `run_files` and `obsolete`.
 //! * `outcome`, `failure` – the results; `console`, `json`, `junit`, `github` – their forms.
 
@@ -19,6 +20,7 @@ mod junit;
 mod obsolete;
 mod outcome;
 mod page;
+mod page_warnings;
 mod parallel;
 mod plan;
 mod review;

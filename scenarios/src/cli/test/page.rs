@@ -4,6 +4,7 @@ use std::path::Path;
 
 use inputs::files::UserFiles;
 use page::{Command, Comparison, Page};
+use script::page::Unfinished;
 use script::{Options, PageRun, Place, Script};
 
 use super::failure::{Failure, Kind};
@@ -33,15 +34,19 @@ pub(super) fn differences(run: &PageRun, page_name: &str) -> Option<Failure> {
             continue;
         }
 
-        let origin = run.page.origins.place(command.line);
-        let (file, line) = origin.unwrap_or((page_name, command.line));
+        let (file, line) = run.page.origins.place(command.line).unwrap_or((page_name, command.line));
         first_place.get_or_insert_with(|| Box::new(Place { file: file.to_owned(), line, column: 0 }));
 
-        let place = if origin.is_some() { format!("{file}:{line}") } else { format!("line {line}") };
+        let place = name_line(run, command.line);
         text.push_str(&format!("{place}: $ {}\n", command.text.lines().next().unwrap_or_default()));
         text.extend(problems.iter().map(|problem| format!("  {problem}\n")));
     }
     first_place.map(|place| Failure { place: Some(place), ..Failure::new(Kind::Failed, text) })
+}
+
+/// `line 3`, or `step1.md:3` in a page of several files.
+pub(super) fn name_line(run: &PageRun, line: usize) -> String {
+    run.page.origins.place(line).map_or_else(|| format!("line {line}"), |(file, line)| format!("{file}:{line}"))
 }
 
 /// What is wrong with one command, as lines.
@@ -60,7 +65,7 @@ fn problems(run: &PageRun, number: usize, command: &Command, comparison: Option<
             }
             lines.extend(reason.iter().map(ToString::to_string));
         }
-        (None, Some(code)) if code != 0 && !command.fails => {
+        (None, Some(code)) if outcome.has_failed() && !command.fails => {
             let message = outcome.stderr.lines().map(str::trim).find(|line| !line.is_empty());
             if !message.is_some_and(|message| is_shown_below_block(run, number, message)) {
                 let why = message.unwrap_or("no message");
@@ -68,13 +73,17 @@ fn problems(run: &PageRun, number: usize, command: &Command, comparison: Option<
                 lines.push("if it is meant to fail, write `<!-- wavetank: fails -->` above it".to_owned());
             }
         }
+        (None, None) if outcome.unfinished == Some(Unfinished::Wait) => {
+            lines.push("is still waiting after 15 minutes, which the lesson does not expect".to_owned());
+            lines.push("if it is meant to hang, write `<!-- wavetank: fails -->` above it".to_owned());
+        }
         _ => {}
     }
     lines
 }
 
 /// Whether the output that a command shares with later ones of its block has this line.
-fn is_shown_below_block(run: &PageRun, number: usize, line: &str) -> bool {
+pub(super) fn is_shown_below_block(run: &PageRun, number: usize, line: &str) -> bool {
     let mut later = run.page.commands().skip(number).enumerate();
     let next_output = later.find_map(|(distance, command)| Some((distance, command.shown.as_ref()?)));
     next_output.is_some_and(|(distance, shown)| distance < shown.commands && shown.text.contains(line))

@@ -14,6 +14,7 @@ use wavetank_reports::account::Workload;
 use super::failure::{Failure, Kind};
 use super::outcome::{Outcome, Verdict};
 use super::page;
+use super::page_warnings::list_warnings;
 use super::parallel::Stop;
 use super::plan::Test;
 use crate::cli::page::{inline_outputs, write_outputs};
@@ -171,6 +172,12 @@ impl Check<'_> {
             if let Some(outputs) = inline_outputs(page_run).or(of_blocks) {
                 let path = self.test.path.display();
                 self.trial.warnings.push(format!("{path}: no output was compared. The lesson does not show {outputs}"));
+            }
+        }
+
+        if !self.update {
+            for sentence in list_warnings(page_run) {
+                self.trial.warnings.push(format!("{}: {sentence}", self.test.path.display()));
             }
         }
 

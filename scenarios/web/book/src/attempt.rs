@@ -92,6 +92,12 @@ impl Attempt {
         of_commands.sum::<usize>() + FAILURE * self.failed_checks + STOPPED * usize::from(self.lesson.error.is_some())
     }
 
+    /// Whether a command succeeds here that fails in another run of the lesson, as the lesson says that it does.
+    pub(crate) fn loses_failure_of(&self, other: &Attempt) -> bool {
+        let mut pairs = self.lesson.commands().zip(other.lesson.commands());
+        pairs.any(|(own, other)| other.details.has_failed_as_told && own.ending == Ending::Done)
+    }
+
     /// The commands that have failed, or have printed something else than the lesson says.
     pub(crate) fn list_problems(&self) -> impl Iterator<Item = &Command> {
         let differs = |command: &Command| command.expected.iter().any(|it| it.verdict == Verdict::Differs);

@@ -123,6 +123,7 @@ fn is_refusal(output: &str) -> bool {
 fn accept_failure(command: &mut Command) {
     if let Ending::Failed(code) = command.ending {
         command.ending = Ending::ExitCode(code);
+        command.details.has_failed_as_told = true;
     }
 }
 

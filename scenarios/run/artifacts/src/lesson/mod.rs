@@ -153,6 +153,10 @@ pub struct Details {
     pub substitute: Option<page::Substitute>,
     /// Whether the run cannot give its output: that of a build, or the log or reply of an unknown image.
     pub lacks_output: bool,
+    /// Whether it has failed, and the lesson shows or announces that.
+    pub has_failed_as_told: bool,
+    /// Whether it should have ended by itself, and the lesson has gone on without it.
+    pub is_unfinished: bool,
     /// The output as the screens that `watch` has drawn.
     pub screens: Vec<String>,
     pub facts: CommandFacts,

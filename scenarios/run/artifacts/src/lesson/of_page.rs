@@ -132,7 +132,7 @@ impl Building<'_> {
     }
 
     fn has_failed(&self, number: usize) -> bool {
-        self.run.outcomes.get(&number).is_some_and(|outcome| outcome.exit.is_some_and(|code| code != 0))
+        self.run.outcomes.get(&number).is_some_and(|outcome| outcome.has_failed())
     }
 
     /// The last paragraph of prose before a line.
@@ -311,14 +311,15 @@ impl Building<'_> {
             (command.output, command.details.lacks_output) = (String::new(), true);
         }
         command.details.facts.clone_from(&outcome.facts);
+        command.details.is_unfinished = outcome.unfinished.is_some();
         command.details.lacks_output |= outcome.lacks_part();
         for excerpt in &outcome.unplaced_excerpts {
             command.details.unplaced_excerpts.push((self.place(excerpt.line), excerpt.clone()));
         }
         command.ending = match outcome.exit {
             None => Ending::KeptRunning,
-            Some(0) => Ending::Done,
-            Some(code) => Ending::ExitCode(code),
+            Some(code) if outcome.has_failed() => Ending::ExitCode(code),
+            Some(_) => Ending::Done,
         };
         self.said.get(&typed.line).into_iter().flatten().for_each(|said| command.take_notice(said));
         if let ("exit", Some(code @ 1..)) = (typed.text.trim(), outcome.exit) {

@@ -127,6 +127,14 @@ pub struct Outcome {
     #[serde(skip)]
     #[doc(hidden)]
     pub has_other_output: bool,
+    /// Whether its exit code only says that `timeout` has stopped a watch.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub is_planned_timeout: bool,
+    /// Set if it should have ended by itself, and the lesson has gone on without it.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub unfinished: Option<Unfinished>,
     /// The screens that it has drawn, as `watch` does.
     #[serde(skip)]
     #[doc(hidden)]
@@ -144,6 +152,17 @@ pub struct Outcome {
     pub unplaced_excerpts: Vec<UnplacedExcerpt>,
 }
 
+/// A command that has used up its time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+#[doc(hidden)]
+pub enum Unfinished {
+    /// It waits for a state that has not come.
+    Wait,
+    /// It may be a server that wavetank does not know as such.
+    Other,
+}
+
 /// How the warning ends that a `verify` script succeeds too early.
 pub const HOLDS_BEFORE: &str = "holds before its commands";
 
@@ -154,6 +173,11 @@ impl Outcome {
     /// Why it lacked a file that the disk has. Unlike other commands that are left out, the author can mend it.
     pub fn refused_file(&self) -> Option<&str> {
         self.skipped.as_deref().filter(|_| matches!(self.left_out, Some(LeftOut::RefusedFile { .. })))
+    }
+
+    #[doc(hidden)]
+    pub fn has_failed(&self) -> bool {
+        self.exit.is_some_and(|code| code != 0) && !self.is_planned_timeout
     }
 
     /// Whether its output has a notice in the place of something that is not simulated.

@@ -58,7 +58,6 @@ fn is_opening(step: &Step) -> bool {
 /// Adds the statement of a step, if it has one, between two texts.
 fn add_step(page: &Page, number: usize, (before, after): (&str, &str), lines: &mut Lines<'_>) {
     let call = format!("{before}{STEP}({number});{after}");
-    let own = before;
     // For the author's own code, the call only changes to its fork.
     let before = if page.plan.forks.is_empty() { before.to_owned() } else { format!("{call} {before}") };
     match &page.steps[number] {
@@ -67,7 +66,7 @@ fn add_step(page: &Page, number: usize, (before, after): (&str, &str), lines: &m
         Step::Directive { line, directive } => match directive {
             Directive::Expect(condition) => {
                 let said = format!("{:?}", condition.split_whitespace().collect::<Vec<_>>().join(" "));
-                lines.add_as_written(*line, &format!("{call} {own}expect("), condition, &format!(", {said});{after}"));
+                lines.add_as_written(*line, &format!("{before}expect("), condition, &format!(", {said});{after}"));
             }
             Directive::Script(text) => lines.add_as_written(*line, &before, text, &format!(";{after}")),
             Directive::Capture { .. }
@@ -168,7 +167,7 @@ mod tests {
         let lines: Vec<&str> = source.lines().collect();
         assert!(lines[0].starts_with("cluster(#{ like: \"kind\"") && lines[0].ends_with(" __step(0);"), "{source}");
         assert_eq!(lines[3..5], ["__step(1);", "__step(2);"]);
-        assert_eq!(lines[7], "     __step(3); expect(pods().len() == 0, \"pods().len() == 0\");");
+        assert_eq!(lines[7], format!("{}expect(pods().len() == 0, \"pods().len() == 0\");", " ".repeat(16)));
         assert_eq!(lines[7].find("pods()"), page.lines().nth(7).unwrap().find("pods()"));
     }
 

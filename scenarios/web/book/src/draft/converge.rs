@@ -25,6 +25,8 @@ pub trait Runner {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Keep {
     IfBetter,
+    /// For a chain. A lesson that announces a failure for lack of an object is not meant to inherit that object.
+    IfBetterAndAsTold,
     /// For the description of an image, which gives students an output where the lesson shows none.
     UnlessWorse,
 }
@@ -81,7 +83,7 @@ impl Search<'_> {
         for earlier in BTreeSet::from([first, previous]) {
             if self.attempts[place].list_problems().next().is_some() {
                 let table = Table::Continues(self.course.members[earlier].path.clone());
-                self.try_proposal(Proposal { table, reason: reason.clone() }, &[place], Keep::IfBetter)?;
+                self.try_proposal(Proposal { table, reason: reason.clone() }, &[place], Keep::IfBetterAndAsTold)?;
             }
         }
         if first < previous && self.attempts[place].list_problems().next().is_some() {
@@ -89,7 +91,7 @@ impl Search<'_> {
             draft.link_lessons(self.course, first, place, &reason);
             let lessons = Vec::from_iter((first + 1..=place).filter(|place| self.course.members[*place].is_lesson));
             let trials = self.run_lessons(&draft, &lessons)?;
-            self.keep_if(Keep::IfBetter, &draft, &lessons, &trials);
+            self.keep_if(Keep::IfBetterAndAsTold, &draft, &lessons, &trials);
         }
         Some(())
     }
@@ -103,7 +105,13 @@ impl Search<'_> {
     fn keep_if(&mut self, keep: Keep, draft: &Draft, lessons: &[usize], trials: &[Attempt]) -> bool {
         let before: usize = lessons.iter().map(|place| self.attempts[*place].count_problems()).sum();
         let after: usize = trials.iter().map(Attempt::count_problems).sum();
-        let stays = after < before || after == before && keep == Keep::UnlessWorse;
+        let loses_failure =
+            lessons.iter().zip(trials).any(|(place, trial)| trial.loses_failure_of(&self.attempts[*place]));
+        let stays = match keep {
+            Keep::IfBetter => after < before,
+            Keep::IfBetterAndAsTold => after < before && !loses_failure,
+            Keep::UnlessWorse => after <= before,
+        };
         if stays {
             self.draft = draft.clone();
             for (place, trial) in lessons.iter().zip(trials) {

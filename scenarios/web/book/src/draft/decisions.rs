@@ -9,7 +9,7 @@ use super::proposals::write_rule;
 use super::{Table, quote};
 use crate::attempt::{Attempt, Correction};
 use crate::corrections;
-use crate::findings::{Group, groups, has_failed, short};
+use crate::findings::{Group, groups, has_failed, is_empty_edit, short};
 
 const SHOW_ONLY: &str = "uncomment the rule for this line in the draft, which shows the command without running it";
 
@@ -45,6 +45,7 @@ pub fn list_decisions(attempt: &Attempt, path: &str, corrections: &[Correction],
     decisions.extend(decide_on_sentences(lesson, path));
     decisions.extend(decide_on_cluster(attempt));
     decisions.extend(decide_on_excerpts(lesson));
+    decisions.extend(lesson.commands().filter_map(decide_on_incomplete));
     decisions.extend(decide_on_images(attempt));
     decisions.extend(decide_on_differences(lesson, path));
     decisions
@@ -77,6 +78,23 @@ fn decide_on_excerpts(lesson: &Lesson) -> impl Iterator<Item = Decision> {
         place: place.clone(),
         problem: excerpt.describe(),
         action: "show the fields that lead to the place, such as the container's `name`, or the whole file".to_owned(),
+        choice: None,
+    })
+}
+
+/// A command that has not failed, and has not done its work either.
+fn decide_on_incomplete(command: &Command) -> Option<Decision> {
+    let (problem, action) = if command.details.is_unfinished {
+        ("is still running after 15 minutes", "correct it; if it is meant to hang, add a rule with `fails = true`")
+    } else if is_empty_edit(command) {
+        ("changes nothing, because no reader uses its editor", "add a rule with `replace` and a `kubectl patch`")
+    } else {
+        return None;
+    };
+    Some(Decision {
+        place: command.place.clone(),
+        problem: format!("`{}` {problem}", short(&command.text)),
+        action: action.to_owned(),
         choice: None,
     })
 }

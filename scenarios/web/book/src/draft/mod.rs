@@ -187,7 +187,8 @@ impl Table {
 
 /// The first of the earlier lessons that leaves an object which a lesson misses, and the problem with its place.
 fn find_source(lesson: &Lesson, earlier: &[Attempt]) -> Option<(usize, String)> {
-    let sources = lesson.commands().filter_map(|command| {
+    let unexpected = lesson.commands().filter(|command| !command.details.has_failed_as_told);
+    let sources = unexpected.filter_map(|command| {
         let cause = command.cause.as_ref()?;
         let source =
             earlier.iter().rposition(|it| cause.remedy.as_ref().is_some_and(|need| leaves(&it.lesson, need)))?;

@@ -5,7 +5,7 @@ use script::page::PRINTED_ABOVE;
 use script::page::causes::Owner;
 
 use super::{code, commands};
-use crate::findings::has_failed;
+use crate::findings::{has_failed, is_empty_edit};
 use crate::prose::sentence;
 
 /// The mark of a block as HTML; empty if students need to know nothing about the block.
@@ -59,6 +59,13 @@ fn choose_mark(terminal: &Terminal) -> Option<(&'static str, String)> {
     }
     if commands(terminal).any(|command| !command.details.unplaced_excerpts.is_empty()) {
         return Some(("Note", "the simulated cluster got the file without the edit that the text shows".to_owned()));
+    }
+    if commands(terminal).any(is_empty_edit) {
+        return Some(("Note", "in the simulated cluster, nothing was changed in the editor".to_owned()));
+    }
+    let unfinished = find(|command| command.details.is_unfinished);
+    if !unfinished.is_empty() {
+        return Some(("Note", format!("{} did not finish in the simulated cluster", name(&unfinished))));
     }
     if is_example {
         return Some(("Example", "this output is the author's example, and does not come from the run".to_owned()));

@@ -104,6 +104,7 @@ pub(super) fn sign_of_failure(call: &Call<'_>, at: TerminalId, text: &str, outco
     let host = borrow(call.host);
     if !host.options.overrides.for_page
         || host.page.as_ref()?.is_hidden
+        || outcome.is_planned_timeout
         || outcome.exit? == 0 && !text.contains(EXTERNAL_ADDRESS)
     {
         return None;

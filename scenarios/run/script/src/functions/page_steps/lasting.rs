@@ -1,6 +1,6 @@
 //! Which commands keep running until they are stopped.
 
-use wavetank_engine::container::shell::{Survey, is_shell};
+use wavetank_engine::container::shell::{Call, Survey, is_shell};
 
 /// Most commands within each other: `sudo`, `kubectl exec`, `sh -c` …
 const DEEPEST: usize = 8;
@@ -49,6 +49,34 @@ pub(super) fn has_time_limit(text: &str) -> bool {
     text.split_whitespace().next() == Some("timeout") && local_ports(text).is_empty()
 }
 
+/// Whether an exit code only says that `timeout` has stopped a program which never ends by itself, such as a watch.
+pub(super) fn is_planned_timeout(text: &str, code: i32) -> bool {
+    const TIMED_OUT: i32 = 124;
+    if code != TIMED_OUT {
+        return false;
+    }
+    let survey = Survey::of(&["bash", "-c", text]);
+    let calls = Vec::from_iter(survey.calls.iter().map(list_words));
+    let limited = Vec::from_iter(calls.iter().filter_map(|words| find_limited_program(words)));
+    // A script may be meant to leave its loop before the time is over.
+    !limited.is_empty() && limited.iter().all(|words| !is_shell(name(words)) && lasts(words, 0))
+}
+
+/// A program and those of its arguments that are no variables.
+fn list_words(call: &Call) -> Vec<String> {
+    [&call.program].into_iter().chain(call.args.iter().flatten()).cloned().collect()
+}
+
+/// `kubectl get pods -w` of `timeout -s INT 20 kubectl get pods -w`.
+fn find_limited_program(words: &[String]) -> Option<&[String]> {
+    if name(words) != "timeout" {
+        return None;
+    }
+    let is_own = |word: &&String| word.starts_with(|c: char| c == '-' || c.is_ascii_digit() || c.is_ascii_uppercase());
+    let arguments = &words[1..];
+    Some(&arguments[arguments.iter().take_while(is_own).count()..])
+}
+
 /// What a command has the reader do while the cluster works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Attention {
@@ -63,12 +91,13 @@ pub(super) fn read_attention(text: &str) -> Option<Attention> {
     let survey = Survey::of(&["bash", "-c", text]);
     let mut found = None;
     for call in survey.calls.iter().filter(|call| !call.is_in_background) {
-        let words: Vec<String> = [&call.program].into_iter().chain(call.args.iter().flatten()).cloned().collect();
-        let has_verb = |wanted: &[&str]| verbs(&words).any(|verb| wanted.contains(&verb));
-        match name(&words) {
+        let words = list_words(call);
+        let words = find_limited_program(&words).unwrap_or(&words);
+        let has_verb = |wanted: &[&str]| verbs(words).any(|verb| wanted.contains(&verb));
+        match name(words) {
             "watch" => return Some(Attention::Watches),
-            "tail" | "journalctl" if lasts(&words, 0) => return Some(Attention::Watches),
-            "kubectl" | "k" if has_verb(&["events", "get", "logs"]) && lasts(&words, 0) => {
+            "tail" | "journalctl" if lasts(words, 0) => return Some(Attention::Watches),
+            "kubectl" | "k" if has_verb(&["events", "get", "logs"]) && lasts(words, 0) => {
                 return Some(Attention::Watches);
             }
             "kubectl" | "k" if has_verb(&["wait"]) || has_verb(&["rollout"]) && has_verb(&["status"]) => {
@@ -78,6 +107,11 @@ pub(super) fn read_attention(text: &str) -> Option<Attention> {
         }
     }
     found
+}
+
+/// Whether a command line ends as soon as some state has come.
+pub(super) fn is_wait(text: &str) -> bool {
+    read_attention(text) == Some(Attention::Waits) || text.starts_with("until ")
 }
 
 /// Whether a program is `kubectl run` or `attach`, which ends with its container.
@@ -94,7 +128,7 @@ pub(super) fn local_ports(text: &str) -> Vec<u16> {
 
     let mut ports = Vec::new();
     for call in &Survey::of(&["bash", "-c", text]).calls {
-        let words: Vec<String> = [&call.program].into_iter().chain(call.args.iter().flatten()).cloned().collect();
+        let words = list_words(call);
         let port = |word: &String| word.split(':').next()?.rsplit('=').next()?.parse::<u16>().ok();
         let mut named = words.iter().filter_map(port);
         match (name(&words), verbs(&words).find(|verb| matches!(*verb, "port-forward" | "proxy"))) {

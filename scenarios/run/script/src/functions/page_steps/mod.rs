@@ -34,7 +34,9 @@ use crate::call::Call;
 use crate::drive::{Test, pass_to, pass_until, poll};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
-use crate::page::{Following, LeftOut, Open, Outcome, UnplacedExcerpt, is_about_policies, readable, wait_before};
+use crate::page::{
+    Following, LeftOut, Open, Outcome, Unfinished, UnplacedExcerpt, is_about_policies, readable, wait_before,
+};
 
 /// How long a command may take that ends by itself. After that it goes on in a terminal of its own. [ns]
 pub(crate) const COMMAND_TIMEOUT: Nanos = 900_000_000_000;
@@ -44,17 +46,6 @@ const LOOK: Nanos = 10_000_000_000;
 const SECOND: Nanos = 1_000_000_000;
 /// The same if the page shows more than has been printed. [ns]
 const LONG_LOOK: Nanos = 90_000_000_000;
-
-/// A deleted cluster keeps its objects for the charts, so an expectation about them would hold without a reason.
-fn require_cluster(call: &Call<'_>) -> Fallible<()> {
-    let host = borrow(call.host);
-    let clusters = host.session.as_ref().and_then(|session| session.clusters());
-    if clusters.is_some_and(|clusters| clusters.deleted().is_some()) {
-        let problem = Problem::new("the cluster has been deleted, so this expectation has nothing to look at");
-        return Err(problem.hint("move it above the command that deletes the cluster").into());
-    }
-    Ok(())
-}
 
 /// Carries out a step of the page, whose number is the argument.
 pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -70,8 +61,7 @@ pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
         Some(Step::Directive { directive: Directive::CourseSetup(setup), .. }) => {
             course::set_up_in_project(call, setup)?
         }
-        Some(Step::Directive { directive: Directive::Script(_), .. }) => {}
-        Some(Step::Directive { directive: Directive::Expect(_), .. }) => require_cluster(call)?,
+        Some(Step::Directive { directive: Directive::Expect(_) | Directive::Script(_), .. }) => {}
         Some(Step::Section { level, line, title }) => {
             // "Terminal B" goes on with the work of "Terminal A".
             if !watching::numbers_terminal(title) {
@@ -164,7 +154,11 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         let renamed = page::translate(&command.text, &following.names) != command.text;
         if renamed { following.names.clone() } else { Vec::new() }
     })?;
+    let deadline = borrow(call.host).now().saturating_add(COMMAND_TIMEOUT);
     let goes_on = wait(call, at, process, &text, command)?;
+    if goes_on && !command.fails && borrow(call.host).now() >= deadline {
+        outcome.unfinished = Some(if lasting::is_wait(&text) { Unfinished::Wait } else { Unfinished::Other });
+    }
     if text.trim_end().ends_with('&') {
         let soon = borrow(call.host).now().saturating_add(SECOND);
         pass_to(call, soon)?;
@@ -182,6 +176,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     if let Some(exit) = &exit {
         borrow(call.host).flush(process)?;
         outcome.exit = Some(exit.code);
+        outcome.is_planned_timeout = lasting::is_planned_timeout(&text, exit.code);
         let known = borrow(call.host).processes.get(&process).cloned().unwrap_or_default();
         outcome.output = readable(&known.output).into_owned();
         (outcome.stdout, outcome.stderr) = (known.stdout, known.stderr);
@@ -213,7 +208,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         lack => following.unsimulated.reason(command, lack),
     })?;
     let refused = explain_refused(call, &text, &outcome.output)?.filter(|_| !command.fails);
-    let is_excused = unsimulated.is_some() && outcome.exit != Some(0);
+    let is_excused = outcome.is_planned_timeout || unsimulated.is_some() && outcome.exit != Some(0);
     outcome.leave_out(refused.or(unsimulated));
     if !handles_image {
         check_failure(call, command, &outcome)?;

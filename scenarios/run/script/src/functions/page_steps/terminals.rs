@@ -188,6 +188,7 @@ fn stop(call: &Call<'_>, Open { at, process, command, .. }: Open) -> Fallible<()
     let mut host = borrow(call.host);
     host.collect()?;
     let screens = host.session()?.list_screens(at).to_vec();
+    let has_succeeded = host.session()?.poll(process).is_some_and(|exit| exit.code == 0);
     host.session()?.kill(process);
     host.collect()?;
     host.flush(process)?;
@@ -198,6 +199,9 @@ fn stop(call: &Call<'_>, Open { at, process, command, .. }: Open) -> Fallible<()
             outcome.output = readable(&known.output).into_owned();
             (outcome.stdout, outcome.stderr) = (known.stdout, known.stderr);
             outcome.screens = screens;
+            if has_succeeded {
+                outcome.unfinished = None;
+            }
         }
     })?;
     super::facts::update_outcomes(call)

@@ -7,7 +7,7 @@ use page::{Command, Directive, Page, Place, Shown, Step};
 use simulation::session::workstation::TerminalId;
 use simulation::session::{Nanos, Session};
 
-use super::lasting::{Attention, read_attention};
+use super::lasting::{Attention, has_time_limit, is_planned_timeout, read_attention};
 use super::settle::{Settling, has_changed, is_left_alone, names_another_terminal};
 use super::{LONG_LOOK, LOOK, SECOND, with};
 use crate::call::Call;
@@ -44,8 +44,8 @@ pub(super) fn is_followed_at_once(call: &Call<'_>, at: TerminalId, command: &Com
     }
     let length = match (shown, attention) {
         (None, _) => FAILS_WITHIN,
-        (Some(_), Attention::Watches) => LOOK,
-        (Some(_), Attention::Waits) => LONG_LOOK,
+        (Some(_), Attention::Watches) if !has_time_limit(&text) => LOOK,
+        (Some(_), _) => LONG_LOOK,
     };
 
     // A reader whose `kubectl logs -f` comes before the container tries again a moment later.
@@ -110,9 +110,10 @@ fn try_in(mut copy: Session, like: TerminalId, text: &str, length: Nanos) -> Tri
 
     let facts = copy.take_facts().remove(&process).unwrap_or_default();
     let printed = copy.take_output().into_iter().filter(|output| output.process == process);
+    let code = copy.poll(process).map_or(0, |exit| exit.code);
     Trial {
         output: printed.map(|output| output.text).collect(),
-        has_failed: !facts.failures.is_empty() || copy.poll(process).is_some_and(|exit| exit.code != 0),
+        has_failed: !facts.failures.is_empty() || code != 0 && !is_planned_timeout(text, code),
         has_changed_object: !facts.changes.is_empty(),
     }
 }

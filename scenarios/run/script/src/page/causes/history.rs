@@ -92,8 +92,9 @@ impl History<'_> {
         };
         let is_shown = self.own.command.shown.as_ref().is_some_and(|shown| is_error(&shown.text));
         let refused = refusals::read_sign(text, outcome);
-        let has_error = is_error(&outcome.stderr) || text.contains('|') && refused.is_some();
-        if outcome.exit.is_none_or(|code| code == 0) && (!has_error || is_shown) {
+        let has_error =
+            is_error(&outcome.stderr) || refused.is_some() && (text.contains('|') || !outcome.stderr.is_empty());
+        if !outcome.has_failed() && (!has_error || is_shown) {
             return self.explain(outcome.sign.clone()?);
         }
 
