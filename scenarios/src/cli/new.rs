@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use artifacts::writer::{self, Readers};
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
+use diagnostics::Diagnostic;
 use host_files::RealDisk;
 use host_files::program::Program;
 use inputs::files::{PROJECT_FILE, UserFiles};
@@ -132,10 +133,9 @@ pub(super) fn new(args: &NewArgs) -> CommandResult {
         .filter(|name| !args.project && args.from.is_none() && !hints_for_manifests(name).is_empty())
     {
         let word = path_word(name);
-        write_stderr(&format!(
-            "note: {word} has manifests, but the new file does not use them\n\
-             help: `wavetank new --tests-for {word}` writes snapshot tests for manifests"
-        ));
+        let note = Diagnostic::new(format!("{word} has manifests, but the new file does not use them"))
+            .with_hint(format!("`wavetank new --tests-for {word}` writes snapshot tests for manifests"));
+        write_stderr(&format!("note: {note}"));
     }
 
     let wrote = |path: &Path, next: &str| format!("wrote {}\n{next}", path.display());
@@ -170,12 +170,16 @@ fn create_tests(args: &NewArgs, folder: &Path) -> CommandResult {
     if generated.problems.is_empty() {
         print(&format!("The application comes up. Write the snapshots, and read them: {update}\n"));
     } else {
-        write_stderr(&format!(
-            "warning: the application does not come up, and snapshots would keep that as the expected result:\n  {}\n\
-             help: fix the manifests, or add what your cluster provides in {}; then run: {update}",
-            generated.problems.join("\n").replace('\n', "\n  "),
-            folder.join("lib").display(),
-        ));
+        let problems = generated.problems.join("\n").replace('\n', "\n  ");
+        let message = format!(
+            "the application does not come up, and snapshots would keep that as the expected result:\n  {problems}"
+        );
+        let library = folder.join("lib");
+        let hint = format!(
+            "fix the manifests, or add what your cluster provides in {}; then run: {update}",
+            library.display()
+        );
+        write_stderr(&format!("warning: {}", Diagnostic::new(message).with_hint(hint)));
     }
     Ok(FINE)
 }

@@ -1,6 +1,7 @@
 //! `--strict`, and the lines with which commands show what their runs assumed.
 
 use clap::Args;
+use diagnostics::Diagnostic;
 use script::Run;
 use simulation::assumptions::Assumptions;
 
@@ -28,7 +29,7 @@ impl Strict {
             && code == FINE
             && let Some(why) = describe_idle_step(run)
         {
-            write_stderr(&format!("error: {}, and --strict is given\nhelp: {}", why.message, why.help));
+            write_stderr(&format!("error: {}", why.diagnostic("--strict is given")));
             return FAILED;
         }
         self.exit_code(code, !run.notices.assumptions.is_empty())
@@ -38,8 +39,15 @@ impl Strict {
 /// Why a run has tested less than its script says.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct IdleStep {
-    pub message: &'static str,
-    pub help: &'static str,
+    message: &'static str,
+    help: &'static str,
+}
+
+impl IdleStep {
+    /// `source` says what makes the run strict.
+    pub(super) fn diagnostic(self, source: &str) -> Diagnostic {
+        Diagnostic::new(format!("{}, and {source}", self.message)).with_hint(self.help)
+    }
 }
 
 /// A lesson shows the errors of its commands.

@@ -98,7 +98,7 @@ impl<'a> Suite<'a> {
                 if self.args.common.strict.strict { "--strict is given" } else { "wavetank.toml sets `strict`" };
             if let Some(why) = outcome.idle_step {
                 let place = outcome.no_effect.first().map(|warning| Box::new(warning.place.clone()));
-                let text = format!("{}, and {source}\nhelp: {}", why.message, why.help);
+                let text = why.diagnostic(source).to_string();
                 outcome.result = Err(Failure { place, ..Failure::new(Kind::Failed, text) });
             } else if !outcome.assumptions.is_empty() {
                 outcome.result = Err(Failure::new(Kind::Assumed, format!("{STRICT}, and {source}")));
