@@ -17,9 +17,21 @@ pub struct Typeface {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("it is not a TrueType or OpenType font\nuse a .ttf or .otf file; web fonts (.woff, .woff2) must be converted")]
+#[error("{}\n{}", self.message(), self.hint())]
 #[non_exhaustive]
 pub struct NotAFont;
+
+impl NotAFont {
+    #[doc(hidden)]
+    pub fn message(&self) -> String {
+        "it is not a TrueType or OpenType font".to_owned()
+    }
+
+    #[doc(hidden)]
+    pub fn hint(&self) -> &'static str {
+        "use a .ttf or .otf file; web fonts (.woff, .woff2) must be converted"
+    }
+}
 
 impl PartialEq for Typeface {
     fn eq(&self, other: &Typeface) -> bool {

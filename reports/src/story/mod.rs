@@ -178,8 +178,14 @@ impl Story {
     /// # Errors
     /// A sentence for the user: unknown object or state, with what there is.
     pub fn of(log: &Log<'_>, question: &Question<'_>) -> Result<Story, String> {
-        let object = states::find(log, question.object, question.namespace);
-        object.and_then(|object| tell(log, object, question)).map_err(|problem| problem.to_string())
+        Story::find(log, question).map_err(|problem| problem.to_string())
+    }
+
+    /// The same with the hint as a value.
+    #[doc(hidden)]
+    pub fn find(log: &Log<'_>, question: &Question<'_>) -> Result<Story, NoStory> {
+        let object = states::find(log, question.object, question.namespace)?;
+        tell(log, object, question)
     }
 
     /// How the first pod became ready from an instant on; with a scope, the first one in it. `since` is in nanoseconds

@@ -7,7 +7,7 @@ use protocol::trace::Record;
 
 use super::log::{Act, Log, Place};
 use super::owners::Owners;
-use super::{states, words};
+use super::{NoStory, states, words};
 
 /// Steps of a write in etcd. They have no object.
 const WRITE: [&str; 4] = ["etcd-proposed", "etcd-persisted", "etcd-committed", "etcd-applied"];
@@ -31,7 +31,13 @@ impl Scope {
     /// # Errors
     /// A sentence with the nearest names, or the namespaces among which to choose.
     pub fn of(log: &Log<'_>, name: &str, namespace: Option<&str>) -> Result<Scope, String> {
-        let object = states::find(log, name, namespace).map_err(|problem| problem.to_string())?;
+        Scope::find(log, name, namespace).map_err(|problem| problem.to_string())
+    }
+
+    /// The same with the hint as a value.
+    #[doc(hidden)]
+    pub fn find(log: &Log<'_>, name: &str, namespace: Option<&str>) -> Result<Scope, NoStory> {
+        let object = states::find(log, name, namespace)?;
         let owners = Owners::new(log);
         let top = object.commits.first().and_then(|commit| log.entry(*commit as Place).object);
         let belongs = |number: u32| top.is_some_and(|top| number == top || owners.belongs(number, top));

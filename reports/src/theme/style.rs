@@ -27,8 +27,20 @@ pub struct Palette {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a colour\nwrite it in quotes, as \"#0072B2\" or \"#07B\"")]
+#[error("{}\n{}", self.message(), self.hint())]
 pub struct NotAColor(String);
+
+impl NotAColor {
+    #[doc(hidden)]
+    pub fn message(&self) -> String {
+        format!("{:?} is not a colour", self.0)
+    }
+
+    #[doc(hidden)]
+    pub fn hint(&self) -> &'static str {
+        "write it in quotes, as \"#0072B2\" or \"#07B\""
+    }
+}
 
 impl Palette {
     pub fn set(&mut self, name: &str, color: &str) -> Result<(), NotAColor> {

@@ -4,6 +4,7 @@
 //! punctuation, and its parts are looked up.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use serde_json::Value;
 
@@ -30,14 +31,38 @@ pub struct Words {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WordsError {
-    #[error("{0:?} has two `{{}}` in one word\neach stands for one word or number")]
     TwoGaps(String),
-    #[error(
-        "the translation of {0:?} uses a value that the label does not have\nwrite `{{}}` for the next value, or `{{1}}`, `{{2}}` to change their order"
-    )]
     NoValue(String),
-    #[error("a label or its translation has more than {LONGEST} characters")]
     TooLong,
+}
+
+impl WordsError {
+    #[doc(hidden)]
+    pub fn message(&self) -> String {
+        match self {
+            WordsError::TwoGaps(label) => format!("{label:?} has two `{{}}` in one word"),
+            WordsError::NoValue(label) => {
+                format!("the translation of {label:?} uses a value that the label does not have")
+            }
+            WordsError::TooLong => format!("a label or its translation has more than {LONGEST} characters"),
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn hint(&self) -> Option<&'static str> {
+        match self {
+            WordsError::TwoGaps(_) => Some("each stands for one word or number"),
+            WordsError::NoValue(_) => Some("write `{}` for the next value, or `{1}`, `{2}` to change their order"),
+            WordsError::TooLong => None,
+        }
+    }
+}
+
+impl fmt::Display for WordsError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message())?;
+        self.hint().map_or(Ok(()), |hint| write!(f, "\n{hint}"))
+    }
 }
 
 /// The entry that fits a label.

@@ -1,11 +1,11 @@
 //! The chart `architecture`, which has many frames: as `wavetank chart` and the script function `chart` ask for it.
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, Hint};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::trace::{TraceLevel, What};
 use wavetank_reports::architecture::{Film, Narrator, NoStory, Selection};
 use wavetank_reports::font::MissingGlyphs;
-use wavetank_reports::story::Scope;
+use wavetank_reports::story::{self, Scope};
 use wavetank_reports::{ReportError, Theme, from_trace};
 
 use crate::chart_request::{self, Picture, Request, Source};
@@ -34,9 +34,11 @@ pub enum FilmError {
     NoStory(#[from] NoStory),
     #[error(transparent)]
     Report(#[from] ReportError),
-    /// What all charts say of a run that cannot be read, or of an object or a mark that it lacks.
+    /// What all charts say of a run that cannot be read, or of a mark that it lacks.
     #[error("{0}")]
     Chart(String),
+    #[error("{0}")]
+    Object(story::NoStory),
 }
 
 impl FilmError {
@@ -44,6 +46,7 @@ impl FilmError {
         match self {
             FilmError::NoFrames => Diagnostic::new(format!("only the kind `{ARCHITECTURE}` has frames"))
                 .with_hint("to reveal another chart step by step, use `steps`"),
+            FilmError::Object(why) => Diagnostic::new(&why.message).with_hints(why.hint.iter().map(Hint::new)),
             _ => Diagnostic::new(self),
         }
     }
@@ -62,8 +65,11 @@ pub fn film(request: &Request, run: &dyn Source, theme: &Theme) -> Result<Film, 
     if from.zip(to).is_some_and(|(from, to)| from > to) {
         return Err(FilmError::Backwards);
     }
-    let scope = |of: &String| Scope::of(&chart_request::log(run)?, of, request.namespace.as_deref());
-    let scope = request.of.as_ref().map(scope).transpose().map_err(FilmError::Chart)?;
+    let find_scope = |of: &String| {
+        let log = chart_request::log(run).map_err(FilmError::Chart)?;
+        Scope::find(&log, of, request.namespace.as_deref()).map_err(FilmError::Object)
+    };
+    let scope = request.of.as_ref().map(find_scope).transpose()?;
     let (mut narrator, mut journal) = Narrator::new(setup, zero, MAX_STEPS);
     *narrator.known_faults() = run.known_faults();
     narrator.start_with_header(run.present(), setup, &mut journal);

@@ -4,7 +4,7 @@ use diagnostics::{Diagnostic, Hint};
 use wavetank_reports::drawing::figure::{Description, Diagram, Excerpt, Extras, Figure, FigureError, Run, Stress};
 use wavetank_reports::drawing::{Lessons, Look};
 use wavetank_reports::pictures::{Detail, Kind, Options};
-use wavetank_reports::story::{Scope, headlines};
+use wavetank_reports::story::{NoStory, Scope, headlines};
 use wavetank_reports::timeline::PodGroups;
 use wavetank_reports::{Size, Theme};
 
@@ -75,6 +75,8 @@ pub enum ChartError {
     },
     /// The run cannot be read, or has nothing for this kind.
     Run(String),
+    /// The run lacks the object of `of`, or a story about it.
+    Object(NoStory),
 }
 
 impl ChartError {
@@ -93,6 +95,7 @@ impl ChartError {
                     .with_hint(format!("these can: {others}"))
             }
             ChartError::Run(why) => Diagnostic::new(why),
+            ChartError::Object(why) => Diagnostic::new(&why.message).with_hints(why.hint.iter().map(Hint::new)),
         }
     }
 }
@@ -209,7 +212,7 @@ impl FigureRequest {
             return self.draw(&[self.material(run, name, false)?], theme);
         }
 
-        let scene = self.request().chain(run, name, &self.theme(theme)).map_err(ChartError::Run)?;
+        let scene = self.request().chain(run, name, &self.theme(theme))?;
         let description = self.description.clone();
         Ok(Figure { scene, description, steps: Vec::new(), shown: (0, 0), rows: Vec::new(), events: Vec::new() })
     }
@@ -351,7 +354,8 @@ impl FigureRequest {
                 Kind::ALL.iter().filter(|it| !UNLIMITED.contains(it)).map(|it| it.as_str()).collect();
             return Err(ChartError::Unlimited { kind: kind.as_str(), of: of.clone(), others: others.join(", ") });
         }
-        log(run).and_then(|log| Scope::of(&log, of, self.namespace.as_deref())).map(Some).map_err(ChartError::Run)
+        let log = log(run).map_err(ChartError::Run)?;
+        Scope::find(&log, of, self.namespace.as_deref()).map(Some).map_err(ChartError::Object)
     }
 }
 

@@ -273,17 +273,19 @@ impl Request {
     }
 
     /// Lays out a cascade or a waterfall.
-    fn chain(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, String> {
-        let log = log(run)?;
-        let scope = self.of.as_ref().map(|of| Scope::of(&log, of, self.namespace.as_deref())).transpose()?;
-        let mut known = self.known(run, title, scope.as_ref())?;
+    fn chain(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, ChartError> {
+        let log = log(run).map_err(ChartError::Run)?;
+        let scope = self.of.as_ref().map(|of| Scope::find(&log, of, self.namespace.as_deref()));
+        let scope = scope.transpose().map_err(ChartError::Object)?;
+        let mut known = self.known(run, title, scope.as_ref()).map_err(ChartError::Run)?;
 
-        let from = moment(self.from.as_deref(), &known.timeline.marks)?;
-        let to = moment(self.to.as_deref(), &known.timeline.marks)?;
+        let from = moment(self.from.as_deref(), &known.timeline.marks).map_err(ChartError::Run)?;
+        let to = moment(self.to.as_deref(), &known.timeline.marks).map_err(ChartError::Run)?;
         known.story = self.story(&log, scope.as_ref(), from)?;
 
         let Request { title, lanes, by, detail, size, .. } = self.clone();
-        known.scene(&Options { kind: self.chosen_kind(), title, from, to, lanes, by, detail, size }, theme)
+        let options = Options { kind: self.chosen_kind(), title, from, to, lanes, by, detail, size };
+        known.scene(&options, theme).map_err(ChartError::Run)
     }
 
     fn known(&self, run: &dyn Source, title: &str, scope: Option<&Scope>) -> Result<Known, String> {
@@ -313,15 +315,18 @@ impl Request {
 
     /// How the first pod became ready, as `wavetank why` shows it; how the object reached its latest state if it has no
     /// such pod.
-    fn story(&self, log: &Log<'_>, scope: Option<&Scope>, from: Option<u64>) -> Result<Option<Story>, String> {
+    fn story(&self, log: &Log<'_>, scope: Option<&Scope>, from: Option<u64>) -> Result<Option<Story>, ChartError> {
         let first = Story::of_first_pod(log, scope, from.unwrap_or_default() as i64);
         match (first, &self.of) {
             (Some(story), _) => Ok(Some(story)),
             (None, None) => Ok(None),
-            (None, Some(of)) if from.is_some() => Err(format!("no pod of {of} became ready after this time")),
+            (None, Some(of)) if from.is_some() => {
+                Err(ChartError::Run(format!("no pod of {of} became ready after this time")))
+            }
             (None, Some(object)) => {
                 let namespace = self.namespace.as_deref();
-                Story::of(log, &Question { object, namespace, ..Question::default() }).map(Some)
+                let question = Question { object, namespace, ..Question::default() };
+                Story::find(log, &question).map(Some).map_err(ChartError::Object)
             }
         }
     }
