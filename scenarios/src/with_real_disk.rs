@@ -11,7 +11,7 @@ use wavetank_engine::scheduler::config::SchedulerConfiguration;
 
 /// The value of `images` in `cluster(#{ … })`; a file that it names is in `folder`.
 pub fn images_from_script(value: &Value, folder: &Path) -> Result<Images, String> {
-    simulation::spec::images::from_script(value, &UserFiles::real().folder(folder))
+    simulation::spec::images::from_script(value, &UserFiles::real().folder(folder)).map_err(|error| error.to_string())
 }
 
 /// Reads a saved cluster. The error is a sentence.
@@ -22,6 +22,7 @@ pub fn read_saved_cluster(paths: &[PathBuf]) -> Result<import::Saved, String> {
 /// The value of `key` in `cluster(#{ … })`; a file that it names is in `folder`.
 pub fn scheduler_from_script(key: &str, value: &Value, folder: &Path) -> Result<SchedulerConfiguration, String> {
     simulation::scheduler_file::from_script(key, value, &UserFiles::real().folder(folder))
+        .map_err(|error| error.to_string())
 }
 
 /// Reads a file named on the command line.
@@ -37,11 +38,12 @@ pub fn start_folder(page: &Path, top: &Path, named: &[String]) -> PathBuf {
 
 /// The setup that `spec` describes.
 pub fn setup(spec: &Value, overrides: &Overrides) -> Result<Setup, String> {
-    simulation::spec::setup(spec, &overrides.context(&UserFiles::real()))
+    simulation::spec::setup(spec, &overrides.context(&UserFiles::real())).map_err(|error| error.to_string())
 }
 
 /// The setup that `spec` describes, and the manifests that are applied before the script begins.
 pub fn cluster(spec: &Value, overrides: &Overrides) -> Result<(Setup, Vec<Value>), String> {
     simulation::spec::cluster(spec, &overrides.context(&UserFiles::real()))
         .map(|(setup, manifests, _)| (setup, manifests))
+        .map_err(|error| error.to_string())
 }

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use clap::Args;
+use diagnostics::{Diagnostic, Hint};
 use indicatif::ProgressBar;
 use inputs::files::UserFiles;
 use inputs::render::{self, Rendered};
@@ -189,11 +190,8 @@ impl Origin {
 }
 
 fn describe_wrong_setting(error: simulation::settings::SettingError) -> CommandError {
-    let text = format!("--set: {error}");
-    match text.split_once('\n') {
-        Some((message, hint)) => CommandError::user(message).with_hint(hint),
-        None => CommandError::user(text),
-    }
+    let Diagnostic { message, hints, .. } = error.diagnostic().with_context("--set");
+    CommandError::user(message).with_hints(hints.into_iter().map(|hint| Hint::new(hint.text)))
 }
 
 fn missing_cluster(example: &str) -> CommandError {

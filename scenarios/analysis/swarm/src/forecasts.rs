@@ -18,7 +18,8 @@ pub(super) const COMPARISON: Comparison = Comparison {
 };
 
 fn session(plan: &Plan, every_script: bool) -> Result<Session, String> {
-    let (mut setup, ..) = simulation::spec::cluster(&plan.cluster, &Overrides::default().context(&UserFiles::real()))?;
+    let setup = simulation::spec::setup(&plan.cluster, &Overrides::default().context(&UserFiles::real()));
+    let mut setup = setup.map_err(|error| error.to_string())?;
     setup.kubelet.every_script = every_script;
     Session::begin(setup, PathBuf::new())
 }

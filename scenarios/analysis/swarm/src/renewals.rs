@@ -35,7 +35,8 @@ fn session(plan: &Plan, every_renewal: bool) -> Result<Session, String> {
 /// The plan's cluster, in which the steps of a write need no time.
 pub(super) fn setup_with_instant_writes(plan: &Plan) -> Result<Setup, String> {
     const NONE: Latency = Latency::constant(0.0);
-    let (mut setup, ..) = simulation::spec::cluster(&plan.cluster, &Overrides::default().context(&UserFiles::real()))?;
+    let setup = simulation::spec::setup(&plan.cluster, &Overrides::default().context(&UserFiles::real()));
+    let mut setup = setup.map_err(|error| error.to_string())?;
     setup.stepwise_entries = 0;
     let profile = &mut setup.profile;
     (profile.link_clients, profile.link_etcd, profile.link_peers, profile.api.watch) = (NONE, NONE, NONE, NONE);

@@ -267,11 +267,11 @@ impl Run {
             }
             Action::Traffic { service, how } => {
                 let how = simulation::spec::traffic::traffic(how, self.session.folder());
-                how.and_then(|how| self.session.start_traffic(service, how)).is_ok()
+                how.is_ok_and(|how| self.session.start_traffic(service, how).is_ok())
             }
             Action::Calls { from, to, how } => {
                 let how = simulation::spec::work::calls(how, self.session.folder());
-                how.and_then(|how| self.session.start_calls(from, to, how)).is_ok()
+                how.is_ok_and(|how| self.session.start_calls(from, to, how).is_ok())
             }
             Action::Webhook { name, how } => {
                 // The step is counted when a fault of the webhook starts.

@@ -155,5 +155,5 @@ fn described_nodes(spec: &Value) -> Result<Vec<Value>, AnswerError> {
         json!({"apiVersion": "v1", "kind": "Node", "metadata": metadata, "spec": {"taints": taints},
             "status": {"capacity": capacity}})
     };
-    Ok(setup.map_err(AnswerError::Start)?.nodes.iter().map(object).collect())
+    Ok(setup.map_err(|why| AnswerError::Start(why.to_string()))?.nodes.iter().map(object).collect())
 }

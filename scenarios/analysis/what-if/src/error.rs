@@ -65,7 +65,7 @@ impl AnswerError {
     pub(crate) fn of_start(error: StartError) -> Self {
         match error {
             StartError::Interrupted => AnswerError::Interrupted,
-            StartError::Failed(why) => AnswerError::Start(why),
+            StartError::Failed(why) => AnswerError::Start(why.to_string()),
         }
     }
 

@@ -29,7 +29,10 @@ pub enum Error {
 }
 
 impl Error {
-    pub(super) fn of_argument(argument: &str) -> impl Fn(String) -> Error {
-        move |reason| Error::Argument { argument: argument.to_owned(), reason: reason.trim_end().to_owned() }
+    pub(super) fn of_argument<E: ToString>(argument: &str) -> impl Fn(E) -> Error {
+        move |reason| Error::Argument {
+            argument: argument.to_owned(),
+            reason: reason.to_string().trim_end().to_owned(),
+        }
     }
 }

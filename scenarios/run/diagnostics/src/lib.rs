@@ -53,6 +53,11 @@ impl Diagnostic {
         self.with_hints([Hint::new(text)])
     }
 
+    /// Adds a line without `help: `. The reports of scripts and project files label it, or leave it out if it is empty.
+    pub fn with_plain_hint(self, text: impl Into<String>) -> Self {
+        self.with_hints([Hint::without_label(text)])
+    }
+
     pub fn with_hints(mut self, hints: impl IntoIterator<Item = Hint>) -> Self {
         self.hints.extend(hints);
         self

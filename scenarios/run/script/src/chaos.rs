@@ -4,9 +4,10 @@
 //! target and the number of its failures, so that another kind or node does not change the other faults. All are drawn
 //! when `chaos` is called, independently of what happens in the run.
 
+use diagnostics::Diagnostic;
 use serde_json::Value;
 use simulation::hints;
-use simulation::session::{DiskSpeed, Nanos, Session};
+use simulation::session::{Actions, DiskSpeed, Nanos, Session};
 use wavetank_engine::kernel::{Duration, Rng};
 use wavetank_engine::process::Process;
 use wavetank_engine::setup::Setup;
@@ -67,7 +68,7 @@ pub(super) struct ChaosFault {
 
 impl Wanted {
     /// Reads the map given to `chaos`; the error is for the user.
-    pub fn read(value: &Value) -> Result<Wanted, String> {
+    pub fn read(value: &Value) -> Result<Wanted, Diagnostic> {
         let empty = serde_json::Map::new();
         let map = value.as_object().unwrap_or(&empty);
         let known: Vec<String> =
@@ -78,7 +79,7 @@ impl Wanted {
                 let keys = known.iter().map(String::as_str).chain(others);
                 let hint = hints::did_you_mean(key, keys.clone())
                     .unwrap_or_else(|| format!("the keys are {}", keys.collect::<Vec<_>>().join(", ")));
-                return Err(format!("`chaos` has no key `{key}`\n{hint}"));
+                return Err(Diagnostic::new(format!("`chaos` has no key `{key}`")).with_plain_hint(hint));
             }
         }
         let mut kinds = Vec::new();
@@ -88,17 +89,15 @@ impl Wanted {
             match (mtbf, mttr) {
                 (Some(mtbf), mttr) => kinds.push((kind, name, mtbf, mttr.unwrap_or(usual))),
                 (None, Some(_)) => {
-                    return Err(format!("`{name}_mttr` has no effect without `{name}_mtbf`\nadd {name}_mtbf: \"2h\""));
+                    return Err(Diagnostic::new(format!("`{name}_mttr` has no effect without `{name}_mtbf`"))
+                        .with_plain_hint(format!("add {name}_mtbf: \"2h\"")));
                 }
                 (None, None) => {}
             }
         }
         if kinds.is_empty() {
-            return Err(
-                "`chaos` needs at least one kind of fault\nfor example: chaos(#{ node_mtbf: \"2h\", node_mttr: \"10m\" \
-                 })"
-                    .to_owned(),
-            );
+            return Err(Diagnostic::new("`chaos` needs at least one kind of fault")
+                .with_plain_hint("for example: chaos(#{ node_mtbf: \"2h\", node_mttr: \"10m\" })"));
         }
         let seed = match map.get("seed") {
             None => 0,
@@ -116,20 +115,21 @@ impl Wanted {
     }
 
     /// Draws all faults, in the order of kinds and targets; the error is for the user.
-    pub fn draw(&self, session: &Session) -> Result<Vec<(Nanos, ChaosFault)>, String> {
+    pub fn draw(&self, session: &Session) -> Result<Vec<(Nanos, ChaosFault)>, Diagnostic> {
         let (now, setup) = (session.now(), session.world().setup().clone());
         let until = self.until(now);
         if until <= now {
             let (until, now) = (simulation::duration::text(until), simulation::duration::text(now));
-            return Err(format!(
-                "`chaos` ends at {until}, but it is already {now}\n`to` is measured from the start of the script"
-            ));
+            return Err(Diagnostic::new(format!("`chaos` ends at {until}, but it is already {now}"))
+                .with_plain_hint("`to` is measured from the start of the script"));
         }
         let mut faults = Vec::new();
         for (kind, name, mtbf, mttr) in &self.kinds {
             let targets = targets(*kind, session);
             if targets.is_empty() && *kind == Kind::Zone {
-                return Err("no node has a zone\nadd the label to the nodes: labels: #{ \"topology.kubernetes.io/zone\": \"a\" }".to_owned());
+                return Err(Diagnostic::new("no node has a zone").with_plain_hint(
+                    "add the label to the nodes: labels: #{ \"topology.kubernetes.io/zone\": \"a\" }",
+                ));
             }
             for target in targets {
                 let (mut at, mut counter) = (now, 0);
@@ -144,9 +144,8 @@ impl Wanted {
                     faults
                         .push((at, ChaosFault { kind: *kind, target: target.clone(), until: over, fsync: self.fsync }));
                     if faults.len() > MAX_FAULTS {
-                        return Err(format!(
-                            "`chaos` would start more than {MAX_FAULTS} faults\nuse a longer _mtbf or an earlier `to`"
-                        ));
+                        return Err(Diagnostic::new(format!("`chaos` would start more than {MAX_FAULTS} faults"))
+                            .with_plain_hint("use a longer _mtbf or an earlier `to`"));
                     }
                     (at, counter) = (over, counter + 1);
                 }
@@ -158,20 +157,19 @@ impl Wanted {
 
 impl ChaosFault {
     /// Starts the fault; returns the text for the transcript.
-    pub fn begin(&self, session: &mut Session) -> Result<String, String> {
+    pub fn begin(&self, session: &mut Session) -> Result<String, Diagnostic> {
         let name = self.target.as_str();
         match self.kind {
-            Kind::Node | Kind::Zone | Kind::Kubelet | Kind::Etcd => session.crash(name, false),
-            Kind::ApiServer | Kind::Scheduler | Kind::ControllerManager => session.crash(name, false),
+            Kind::Node | Kind::Zone | Kind::Kubelet | Kind::Etcd => Actions::of(session).crash(name, false),
+            Kind::ApiServer | Kind::Scheduler | Kind::ControllerManager => Actions::of(session).crash(name, false),
             Kind::Link => {
                 let setup = session.world().setup().clone();
                 let servers: Vec<String> = api_servers(&setup).collect();
                 let servers: Vec<&str> = servers.iter().map(String::as_str).collect();
-                session.cut(&[name], &servers, true)
+                Actions::of(session).cut(&[name], &servers, true)
             }
-            Kind::DiskSlow => {
-                session.disk(name, DiskSpeed { fsync: Some(Duration::from_nanos(self.fsync)), bandwidth: None })
-            }
+            Kind::DiskSlow => Actions::of(session)
+                .disk(name, DiskSpeed { fsync: Some(Duration::from_nanos(self.fsync)), bandwidth: None }),
         }
     }
 }
@@ -258,12 +256,12 @@ mod tests {
 
     #[test]
     fn invalid_arguments_are_reported() {
-        let error = |map: Value| Wanted::read(&map).err().unwrap_or_default();
+        let error = |map: Value| Wanted::read(&map).unwrap_err().to_string();
         assert!(error(json!({"node_mtfb": "2h"})).contains("did you mean `node_mtbf`?"));
         assert!(error(json!({"node_mttr": "2h"})).contains("node_mtbf"));
         assert!(error(json!({"node_mtbf": 2})).contains("must be a duration"));
         assert!(error(json!({"until": "2h"})).contains("at least one kind of fault"));
         let wanted = Wanted::read(&json!({"zone_mtbf": "2h"})).unwrap();
-        assert!(wanted.draw(&session(1)).is_err_and(|text| text.contains("topology.kubernetes.io/zone")));
+        assert!(wanted.draw(&session(1)).is_err_and(|why| why.to_string().contains("topology.kubernetes.io/zone")));
     }
 }

@@ -220,7 +220,7 @@ fn strike(call: &Call<'_>, fault: &ChaosFault, handle: FaultHandle) -> Fallible<
     session.open_scope(true);
     let begun = fault.begin(session);
     let faults = session.close_scope();
-    let text = begun.map_err(|text| Problem::with_lines(&text))?;
+    let text = begun.map_err(Problem::of)?;
     host.idle_chaos.remove(&handle);
     host.plan_end(fault.until, faults, handle);
     host.say(Kind::Fault, &format!("↯ {text}"))

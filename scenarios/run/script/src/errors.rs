@@ -33,15 +33,8 @@ impl Problem {
         self
     }
 
-    /// A problem from a text whose first line is the message and whose other lines are the hint.
-    pub(super) fn with_lines(text: &str) -> Self {
-        let (message, hint) = text.split_once('\n').unwrap_or((text, ""));
-        let hint = crate::words::one_line(hint.strip_prefix("help: ").unwrap_or(hint));
-        Problem { message: message.to_string(), hint: Some(hint).filter(|hint| !hint.is_empty()) }
-    }
-
     /// The same error for a script, whose report has one line for all hints.
-    pub(super) fn of(diagnostic: &Diagnostic) -> Self {
+    pub(super) fn of(diagnostic: Diagnostic) -> Self {
         let hints = Vec::from_iter(diagnostic.hints.iter().map(|hint| hint.text.as_str()));
         let hint = crate::words::one_line(&hints.join("\n"));
         Problem { message: diagnostic.without_hints(), hint: Some(hint).filter(|hint| !hint.is_empty()) }
@@ -67,7 +60,7 @@ impl From<Problem> for Box<EvalAltResult> {
 
 impl From<TargetError> for Problem {
     fn from(error: TargetError) -> Self {
-        Problem::of(&error.diagnostic())
+        Problem::of(error.diagnostic())
     }
 }
 

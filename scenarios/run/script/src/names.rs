@@ -182,7 +182,7 @@ impl Names {
             && !self.settings.keys().any(|own| own.contains('.'))
             && let Err(error) = settings::check(key, "")
         {
-            return Problem::with_lines(&format!("--set: {error}"));
+            return Problem::of(error.diagnostic().with_context("--set"));
         }
         let known: Vec<String> =
             self.settings.iter().map(|(name, default)| format!("{name} (default {default})")).collect();

@@ -50,7 +50,7 @@ impl Parsed {
             Some(default) => settings::value(name, value, default).err(),
             None if simulation::settings::is_name(name) => simulation::settings::check(name, value)
                 .err()
-                .map(|error| Problem::with_lines(&format!("--set: {error}"))),
+                .map(|error| Problem::of(error.diagnostic().with_context("--set"))),
             None => self.names.lacks_setting(name).then(|| self.names.unknown_setting(name)),
         };
         let Some(Problem { message, hint }) = problem else { return Ok(()) };

@@ -27,5 +27,5 @@ pub fn is_plain_key(name: &str) -> bool {
 
 pub(crate) fn report(error: &ProjectError) -> Report {
     let place = Place { file: error.file.display().to_string(), line: error.line.unwrap_or(0), column: 0 };
-    Report::at(Problem::with_lines(&error.cause.printable()), place, &Sources::new())
+    Report::at(Problem::of(error.cause.diagnostic()), place, &Sources::new())
 }

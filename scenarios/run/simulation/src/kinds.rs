@@ -1,11 +1,12 @@
 //! Kinds by the names that people give them.
 
+use diagnostics::Diagnostic;
 use wavetank_engine::objects::Kind;
 
 use crate::hints;
 
 /// The kind that `resource` names: one of `custom`, or a built-in one.
-pub fn kind_of(resource: &str, custom: &[Kind]) -> Result<Kind, String> {
+pub fn kind_of(resource: &str, custom: &[Kind]) -> Result<Kind, Diagnostic> {
     let word = resource.to_ascii_lowercase();
     let defined = Kind::EXTENSIONS.into_iter().chain(custom.iter().copied());
     let called = |kind: &Kind| {
@@ -23,6 +24,7 @@ pub fn kind_of(resource: &str, custom: &[Kind]) -> Result<Kind, String> {
         |kind: &&Kind| kind.short() == Some(&*word) || kind.plural() == word || kind.name().eq_ignore_ascii_case(&word);
     Kind::ALL.iter().find(named).copied().ok_or_else(|| {
         let hint = hints::did_you_mean(&word, Kind::ALL.map(Kind::plural)).unwrap_or_default();
-        format!("there is no kind `{resource}`; the kinds are {}\n{hint}", Kind::ALL.map(Kind::plural).join(", "))
+        let kinds = Kind::ALL.map(Kind::plural).join(", ");
+        Diagnostic::new(format!("there is no kind `{resource}`; the kinds are {kinds}")).with_plain_hint(hint)
     })
 }

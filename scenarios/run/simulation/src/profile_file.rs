@@ -71,7 +71,7 @@ pub(crate) fn can_stall(profile: &Profile) -> bool {
     links.into_iter().chain(in_server).chain(in_etcd).any(|step| estimate_longest(step) >= STALL)
 }
 
-pub(crate) fn describe_unknown(name: &str) -> Diagnostic {
+fn describe_unknown(name: &str) -> Diagnostic {
     let message = format!("there is no profile `{name}`; name a file, or one of {}", NAMES.join(", "));
     Diagnostic::new(message).with_hints(hints::did_you_mean(name, NAMES).map(Hint::without_label))
 }

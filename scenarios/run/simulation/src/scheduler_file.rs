@@ -2,31 +2,32 @@
 
 use std::path::Path;
 
+use diagnostics::Diagnostic;
 use inputs::files::{Folder, UserFiles};
 use serde_json::{Map, Value};
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::scheduler::config::document::API_VERSION;
 
 /// The value of `key` in `cluster(#{ … })`. The error names the key and the field of the document.
-pub fn from_script(key: &str, value: &Value, folder: &Folder) -> Result<SchedulerConfiguration, String> {
+pub fn from_script(key: &str, value: &Value, folder: &Folder) -> Result<SchedulerConfiguration, Diagnostic> {
     match value {
         Value::String(text) if text.contains('\n') => {
-            SchedulerConfiguration::from_yaml(text).map_err(|error| format!("`{key}`: {error}"))
+            SchedulerConfiguration::from_yaml(text).map_err(|error| format!("`{key}`: {error}").into())
         }
         Value::String(path) => {
             let text = folder.read(path).map_err(|problem| {
-                format!(
-                    "`{key}`: cannot read the file \"{path}\": {problem}\na string of one line is read as a path in \
-                     the script's folder, and a string of several lines as the YAML itself"
+                Diagnostic::new(format!("`{key}`: cannot read the file \"{path}\": {problem}")).with_plain_hint(
+                    "a string of one line is read as a path in the script's folder, and a string of several lines \
+                     as the YAML itself",
                 )
             })?;
-            SchedulerConfiguration::from_yaml(&text).map_err(|error| format!("`{key}`: {path}: {error}"))
+            SchedulerConfiguration::from_yaml(&text).map_err(|error| format!("`{key}`: {path}: {error}").into())
         }
         Value::Object(map) => SchedulerConfiguration::from_value(&Value::Object(complete(map)))
-            .map_err(|error| format!("`{key}`: {error}")),
-        other => Err(format!(
+            .map_err(|error| format!("`{key}`: {error}").into()),
+        other => Err(Diagnostic::new(format!(
             "`{key}` must be a KubeSchedulerConfiguration, given as a file, as YAML text or as a map, not {other}"
-        )),
+        ))),
     }
 }
 
@@ -72,7 +73,9 @@ mod tests {
     #[test]
     fn errors_name_file_and_field() {
         let folder = std::env::temp_dir();
-        let wrong = |value: Value| from_script("scheduler", &value, &UserFiles::real().folder(&folder)).unwrap_err();
+        let wrong = |value: Value| {
+            from_script("scheduler", &value, &UserFiles::real().folder(&folder)).unwrap_err().to_string()
+        };
         assert!(wrong(json!("none.yaml")).contains("cannot read the file \"none.yaml\": no such file"));
         assert!(wrong(json!("../x.yaml")).contains("own folder"));
         assert!(
@@ -84,6 +87,7 @@ mod tests {
         assert!(
             from_file(&UserFiles::real(), Path::new("/none/x.yaml"))
                 .unwrap_err()
+                .to_string()
                 .starts_with("cannot read /none/x.yaml: ")
         );
     }

@@ -30,12 +30,14 @@ pub mod work;
 
 use std::sync::Arc;
 
+use diagnostics::Diagnostic;
 use import::Saved;
 use import::derive::{Derived, Pools};
 use inputs::files::Folder;
 use protocol::profiles::latency::read_latency;
 use serde_json::{Map, Value};
 use wavetank_engine::apiserver::validation::names;
+use wavetank_engine::bootstrap;
 use wavetank_engine::distribution::{self, Distribution};
 use wavetank_engine::etcd::Formation;
 use wavetank_engine::kernel::{Duration, Latency};
@@ -44,7 +46,6 @@ use wavetank_engine::objects::{Name, calendar, json};
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::setup::{KubeletTiming, NodeSpec, Pull, Setup};
 use wavetank_engine::trace::TraceLevel;
-use wavetank_engine::{bootstrap, profiles};
 
 use self::keys::Key;
 use self::periods::period;
@@ -80,28 +81,23 @@ pub struct Context<'a> {
 }
 
 /// The setup that `spec` describes.
-pub fn setup(spec: &Value, context: &Context<'_>) -> Result<Setup, String> {
+pub fn setup(spec: &Value, context: &Context<'_>) -> Result<Setup, Diagnostic> {
     cluster(spec, context).map(|(setup, ..)| setup)
-}
-
-/// The built-in latency profile with a name. The error is a sentence with a hint.
-pub fn profile_named(name: &str) -> Result<wavetank_engine::setup::Profile, String> {
-    profiles::by_name(name).ok_or_else(|| profile_file::describe_unknown(name).to_string())
 }
 
 /// The setup that `spec` describes, the manifests that are applied before the script begins, and
 /// [`Derived::uncovered`].
-pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>, Vec<String>), String> {
+pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>, Vec<String>), Diagnostic> {
     let empty = Map::new();
     let map = match spec {
         Value::Object(map) => map,
         Value::Null => &empty,
-        _ => return Err("cluster(…) takes a map: cluster(#{ nodes: 3 })".to_owned()),
+        _ => return Err(Diagnostic::new("cluster(…) takes a map: cluster(#{ nodes: 3 })")),
     };
     // The tables of settings check the keys with a dot.
     expect_known("cluster(…)", map.keys().filter(|key| !key.contains('.')), keys::CLUSTER)?;
     let profile = context.profile.or(text(map, "profile")?).unwrap_or("laptop");
-    let profile = profile_file::find(profile, &context.folder).map_err(|error| error.to_string())?;
+    let profile = profile_file::find(profile, &context.folder)?;
     let mut can_stall = profile_file::can_stall(&profile);
     let seed = context.seed.or(number(map, "seed")?).unwrap_or(1);
     let mut setup = Setup::new(seed, 0, 1, profile);
@@ -129,11 +125,10 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
             (None, manifests)
         }
         Some((saved, _)) if saved.objects.is_empty() && saved.manifests.is_empty() && !saved.undefined.is_empty() => {
-            return Err(
+            return Err(Diagnostic::new(
                 "the files in `from` have only custom resources, without their CustomResourceDefinition; add the \
-                 definition, or set `derive: true`"
-                    .to_owned(),
-            );
+                 definition, or set `derive: true`",
+            ));
         }
         Some((saved, _)) if saved.objects.is_empty() => (None, saved.manifests.clone()),
         from => (from, Vec::new()),
@@ -143,7 +138,7 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
         None => nodes(described.as_ref(), setup.like, &size)?,
     };
     if let Some(key) = size.keys().next().filter(|_| setup.nodes.is_empty()) {
-        return Err(format!("`{key}` sets the size of the workers in `nodes`, and this cluster has none"));
+        return Err(format!("`{key}` sets the size of the workers in `nodes`, and this cluster has none").into());
     }
     setup.kubelet.programs_work = derives && from.is_none();
     setup.shuffle_ties = context.shuffle_ties.or(number(map, "shuffle_ties")?);
@@ -154,18 +149,18 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     (setup.only_etcd, setup.bare) = match text(map, "only")? {
         None => (false, false),
         Some("etcd") if map.contains_key("nodes") => {
-            return Err(
-                "`only: \"etcd\"` and `nodes` cannot be used together: without an API server there are no nodes".into(),
-            );
+            return Err(Diagnostic::new(
+                "`only: \"etcd\"` and `nodes` cannot be used together: without an API server there are no nodes",
+            ));
         }
         Some("api-server") if map.contains_key("nodes") => {
-            return Err(
-                "`only: \"api-server\"` and `nodes` cannot be used together: create Node objects instead".into()
-            );
+            return Err(Diagnostic::new(
+                "`only: \"api-server\"` and `nodes` cannot be used together: create Node objects instead",
+            ));
         }
         Some("etcd") => (true, false),
         Some("api-server") => (false, true),
-        Some(other) => return Err(format!("`only` can be \"etcd\" or \"api-server\", not \"{other}\"")),
+        Some(other) => return Err(format!("`only` can be \"etcd\" or \"api-server\", not \"{other}\"").into()),
     };
     setup.formation = Formation::control_plane(setup.etcd_members);
     if setup.only_etcd {
@@ -206,7 +201,7 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
         setup.calendar = json::instant(unix).whole_second().signed_nanos();
     }
     let dump = from.as_ref().map(|(saved, _)| &**saved);
-    apply_settings(map, dump, context, &mut setup).map_err(|error| error.to_string())?;
+    apply_settings(map, dump, context, &mut setup).map_err(|error| error.diagnostic())?;
     if let Some((saved, placement)) = from {
         saved_cluster::take_over(&mut setup, &saved, placement)?;
         if !map.contains_key("stand_ins") || flag(map, "stand_ins")? {
@@ -226,14 +221,14 @@ pub fn cluster(spec: &Value, context: &Context<'_>) -> Result<(Setup, Vec<Value>
     settings::limit_pods_of_nodes(&mut setup);
     autoscaler::join(map.get("autoscaler"), &mut setup)?;
     let files = files.as_ref().map(|(saved, _)| &**saved);
-    karpenter::join(map.get("karpenter"), files, &mut setup).map_err(|error| error.to_string())?;
+    karpenter::join(map.get("karpenter"), files, &mut setup).map_err(|error| error.diagnostic())?;
     if let Some(count) = setup.network.node_ranges.filter(|count| (*count as usize) < setup.nodes.len()) {
-        return Err(format!("`node_ranges` is {count}, but the cluster starts with {} nodes", setup.nodes.len()));
+        return Err(format!("`node_ranges` is {count}, but the cluster starts with {} nodes", setup.nodes.len()).into());
     }
     setup.trace = match text(map, "trace")? {
         None | Some("full") => TraceLevel::Full,
         Some("fingerprint") => TraceLevel::FingerprintOnly,
-        Some(other) => return Err(format!("`trace` must be \"full\" or \"fingerprint\", not \"{other}\"")),
+        Some(other) => return Err(format!("`trace` must be \"full\" or \"fingerprint\", not \"{other}\"").into()),
     };
     Ok((setup, manifests, uncovered))
 }
@@ -256,20 +251,22 @@ fn apply_settings(
 }
 
 /// The saved cluster that the script starts from.
-fn saved(map: &Map<String, Value>, context: &Context<'_>) -> Result<Option<(Arc<Saved>, Placement)>, String> {
+fn saved(map: &Map<String, Value>, context: &Context<'_>) -> Result<Option<(Arc<Saved>, Placement)>, Diagnostic> {
     let placement = match text(map, "placement")? {
         None | Some("keep") => Placement::Keep,
         Some("new") => Placement::New,
-        Some(other) => return Err(format!("`placement` must be \"keep\" or \"new\", not \"{other}\"")),
+        Some(other) => return Err(format!("`placement` must be \"keep\" or \"new\", not \"{other}\"").into()),
     };
     let Some(from) = map.get("from") else {
         return match map.contains_key("placement") {
-            true => Err("`placement` says what happens to the pods of a saved cluster; it needs `from`".to_owned()),
+            true => {
+                Err(Diagnostic::new("`placement` says what happens to the pods of a saved cluster; it needs `from`"))
+            }
             false => Ok(None),
         };
     };
     if map.contains_key("only") {
-        return Err("`from` and `only` cannot be used together".to_owned());
+        return Err(Diagnostic::new("`from` and `only` cannot be used together"));
     }
     let wrong = || {
         format!(
@@ -279,7 +276,7 @@ fn saved(map: &Map<String, Value>, context: &Context<'_>) -> Result<Option<(Arc<
     let names: Vec<&str> = match from {
         Value::String(name) => vec![name],
         Value::Array(names) => names.iter().map(|name| name.as_str().ok_or_else(wrong)).collect::<Result<_, _>>()?,
-        _ => return Err(wrong()),
+        _ => return Err(wrong().into()),
     };
     let saved = match context.saved_cluster {
         Some(saved) => saved.clone(),
@@ -288,16 +285,18 @@ fn saved(map: &Map<String, Value>, context: &Context<'_>) -> Result<Option<(Arc<
     if let Some(other) =
         ["nodes", "pools", "like"].into_iter().find(|key| map.contains_key(*key) && !saved.objects.is_empty())
     {
-        return Err(format!("`from` and `{other}` cannot be used together: the nodes come from the saved cluster"));
+        return Err(
+            format!("`from` and `{other}` cannot be used together: the nodes come from the saved cluster").into()
+        );
     }
     Ok(Some((saved, placement)))
 }
 
-fn known(place: &str, map: &Map<String, Value>, keys: &[Key]) -> Result<(), String> {
+fn known(place: &str, map: &Map<String, Value>, keys: &[Key]) -> Result<(), Diagnostic> {
     expect_known(place, map.keys(), keys)
 }
 
-fn expect_known<'a>(place: &str, mut given: impl Iterator<Item = &'a String>, keys: &[Key]) -> Result<(), String> {
+fn expect_known<'a>(place: &str, mut given: impl Iterator<Item = &'a String>, keys: &[Key]) -> Result<(), Diagnostic> {
     let keys: Vec<&str> = keys.iter().map(|key| key.name).collect();
     match given.find(|key| !keys.contains(&key.as_str())) {
         None => Ok(()),
@@ -305,7 +304,8 @@ fn expect_known<'a>(place: &str, mut given: impl Iterator<Item = &'a String>, ke
             let is_rate = key == "rate" && keys.contains(&"rps");
             let hint = is_rate.then(|| "did you mean `rps`?".to_owned());
             let hint = hint.or_else(|| hints::did_you_mean(key, keys.iter().copied())).unwrap_or_default();
-            Err(format!("{place} has no key `{key}`; the keys are {}\n{hint}", keys.join(", ")))
+            Err(Diagnostic::new(format!("{place} has no key `{key}`; the keys are {}", keys.join(", ")))
+                .with_plain_hint(hint))
         }
     }
 }
@@ -336,22 +336,23 @@ fn number(map: &Map<String, Value>, key: &str) -> Result<Option<u64>, String> {
 }
 
 /// The installer that the cluster resembles.
-fn like(map: &Map<String, Value>) -> Result<Option<Distribution>, String> {
+fn like(map: &Map<String, Value>) -> Result<Option<Distribution>, Diagnostic> {
     let Some(name) = text(map, "like")? else { return Ok(None) };
     let like = Distribution::by_name(name).ok_or_else(|| {
         let hint = hints::did_you_mean(name, distribution::NAMES).unwrap_or_default();
-        format!("`like` must be one of {}, not \"{name}\"\n{hint}", distribution::NAMES.join(", "))
+        Diagnostic::new(format!("`like` must be one of {}, not \"{name}\"", distribution::NAMES.join(", ")))
+            .with_plain_hint(hint)
     })?;
     let no = Value::Bool(false);
     for (key, why) in
         [("supervised", "kubelets restart the control plane's pods"), ("kube_proxy", "a DaemonSet runs it")]
     {
         if map.get(key) == Some(&no) {
-            return Err(format!("`like` and `{key}: false` cannot be used together: {why}"));
+            return Err(format!("`like` and `{key}: false` cannot be used together: {why}").into());
         }
     }
     match map.contains_key("only") {
-        true => Err("`like` and `only` cannot be used together".to_owned()),
+        true => Err(Diagnostic::new("`like` and `only` cannot be used together")),
         false => Ok(Some(like)),
     }
 }
@@ -361,8 +362,8 @@ fn nodes(
     value: Option<&Value>,
     like: Option<Distribution>,
     size: &Map<String, Value>,
-) -> Result<Vec<NodeSpec>, String> {
-    let example = node(NodeSpec::plain(0), &Value::Object(size.clone()))?;
+) -> Result<Vec<NodeSpec>, Diagnostic> {
+    let example = read_node(NodeSpec::plain(0), &Value::Object(size.clone()))?;
     let sized = |n: usize| NodeSpec { cpu: example.cpu.clone(), memory: example.memory.clone(), ..NodeSpec::plain(n) };
     let plain = |n: usize| match like {
         None => sized(n),
@@ -375,29 +376,33 @@ fn nodes(
     };
     match value {
         None => Ok((0..default).map(plain).collect()),
-        Some(Value::Array(list)) => list.iter().enumerate().map(|(n, value)| node(plain(n), value)).collect(),
+        Some(Value::Array(list)) => list.iter().enumerate().map(|(n, value)| read_node(plain(n), value)).collect(),
         Some(value) => match value.as_u64() {
             Some(count) if count <= MAX_NODES => Ok((0..count as usize).map(plain).collect()),
-            Some(count) => Err(format!("`nodes` must be at most {MAX_NODES}, not {count}")),
-            None => Err(format!(
+            Some(count) => Err(format!("`nodes` must be at most {MAX_NODES}, not {count}").into()),
+            None => Err(Diagnostic::new(format!(
                 "`nodes` must be a number, or a list of maps like #{{ name: \"a\", cpu: \"4\" }}, not {value}"
-            )),
+            ))),
         },
     }
 }
 
 /// A node as a script describes it; `node` has the defaults.
-pub fn node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
+pub fn node(node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
+    read_node(node, value).map_err(|error| error.to_string())
+}
+
+pub(crate) fn read_node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("a node must be a map like #{{ name: \"a\", cpu: \"4\" }}, not {value}"));
+        return Err(format!("a node must be a map like #{{ name: \"a\", cpu: \"4\" }}, not {value}").into());
     };
     known("a node in `nodes`", map, keys::NODE)?;
     let before = node.clone();
     if let Some(name) = text(map, "name")? {
         if !names::dns_subdomain(name).is_empty() {
-            return Err(format!(
+            return Err(Diagnostic::new(format!(
                 "`name` of a node must consist of lower-case letters, digits, `-` and `.`, not \"{name}\""
-            ));
+            )));
         }
         node.name = name.into();
     }
@@ -419,7 +424,9 @@ pub fn node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
     }
     for (name, value) in fields(map, "resources", "#{ \"nvidia.com/gpu\": 2 }")? {
         if !name.contains('/') || !names::qualified_name(name).is_empty() {
-            return Err(format!("a resource in `resources` must be named like \"nvidia.com/gpu\", not \"{name}\""));
+            return Err(
+                format!("a resource in `resources` must be named like \"nvidia.com/gpu\", not \"{name}\"").into()
+            );
         }
         node.extended.push((name.into(), quantity(name, value)?.into()));
     }
@@ -512,12 +519,12 @@ fn taint(value: &Value) -> Result<(Name, Name, Name), String> {
     Ok((key.into(), value.into(), effect.into()))
 }
 
-fn image(value: &Value) -> Result<(Name, u64), String> {
+fn image(value: &Value) -> Result<(Name, u64), Diagnostic> {
     match value {
         Value::String(name) => Ok((tagged(name), IMAGE_SIZE)),
         Value::Object(map) => {
             known("an image in `images`", map, keys::IMAGE)?;
-            let name = text(map, "name")?.ok_or("an image in `images` needs a name")?;
+            let name = text(map, "name")?.ok_or_else(|| Diagnostic::new("an image in `images` needs a name"))?;
             let size = match map.get("size") {
                 None => IMAGE_SIZE,
                 Some(size) => {
@@ -527,7 +534,9 @@ fn image(value: &Value) -> Result<(Name, u64), String> {
             };
             Ok((tagged(name), size))
         }
-        other => Err(format!("an image must be a string like \"nginx:1.25\" or a map with name and size, not {other}")),
+        other => Err(Diagnostic::new(format!(
+            "an image must be a string like \"nginx:1.25\" or a map with name and size, not {other}"
+        ))),
     }
 }
 
@@ -535,9 +544,9 @@ fn tagged(image: &str) -> Name {
     wavetank_engine::objects::pod_terms::with_tag(image)
 }
 
-fn storage(value: &Value, setup: &mut Setup) -> Result<(), String> {
+fn storage(value: &Value, setup: &mut Setup) -> Result<(), Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("`storage` must be a map like #{{ provisioning: \"10s\" }}, not {value}"));
+        return Err(format!("`storage` must be a map like #{{ provisioning: \"10s\" }}, not {value}").into());
     };
     known("`storage`", map, keys::STORAGE)?;
     if let Some(provisioning) = map.get("provisioning") {
@@ -546,19 +555,18 @@ fn storage(value: &Value, setup: &mut Setup) -> Result<(), String> {
     Ok(())
 }
 
-fn kubelet(value: &Value, setup: &mut Setup) -> Result<(), String> {
+fn kubelet(value: &Value, setup: &mut Setup) -> Result<(), Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("`kubelet` must be a map like #{{ sandbox: \"500ms\" }}, not {value}"));
+        return Err(format!("`kubelet` must be a map like #{{ sandbox: \"500ms\" }}, not {value}").into());
     };
     known("`kubelet`", map, &[keys::KUBELET, keys::KUBELET_CONFIGURATION].concat())?;
     let timing: &mut KubeletTiming = &mut setup.profile.kubelet;
     kubelet::configure(map, &mut setup.kubelet)?;
     if map.contains_key("pull") && map.contains_key("bandwidth") {
-        return Err(
+        return Err(Diagnostic::new(
             "`pull` and `bandwidth` cannot be used together: `pull` sets a fixed time, and `bandwidth` a time that \
-             depends on the image's size"
-                .to_owned(),
-        );
+             depends on the image's size",
+        ));
     }
     for (key, value) in map {
         match timing_fields::field(timing, key) {

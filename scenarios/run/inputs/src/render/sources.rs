@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use diagnostics::{Diagnostic, Hint};
 use import::{LeftOut, Saved};
 
 use super::charts::is_chart;
@@ -36,7 +37,8 @@ pub fn is_standard_input(path: &Path) -> bool {
 /// # Errors
 /// Those of [`import::read`], and of rendering.
 pub fn read_named(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String> {
-    for_import(Tree::named(files, paths), paths).map_err(|error| error.to_string())?.whole()
+    let rendered = for_import(Tree::named(files, paths), paths).map_err(|error| error.to_string())?;
+    rendered.whole().map_err(|error| error.to_string())
 }
 
 /// The same for the files of a change, which may have no objects.
@@ -48,9 +50,9 @@ pub fn read_change(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String
 }
 
 /// Reads a saved cluster from files and folders that a script names.
-pub fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, String> {
+pub fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, Diagnostic> {
     let rendered = locate(folder, names).and_then(|paths| for_import(Tree::of_script(folder), &paths));
-    rendered.map_err(|error| error.to_string())?.whole()
+    rendered.map_err(|error| error.diagnostic())?.whole()
 }
 
 /// The same files as they are written, with the values of their Secrets and the releases of their objects.
@@ -96,12 +98,12 @@ impl Rendered {
     }
 
     /// The same, but files without objects are an error.
-    pub fn whole(&self) -> Result<Saved, String> {
+    pub fn whole(&self) -> Result<Saved, Diagnostic> {
         if self.objects.is_empty() && self.unread.is_empty() {
-            let nothing = "no Kubernetes objects found after rendering".to_owned();
-            return Err(self.unrendered.iter().fold(nothing, |error, missing| format!("{error}\n{missing}")));
+            let hints = self.unrendered.iter().map(|missing| Hint::without_label(missing.to_string()));
+            return Err(Diagnostic::new("no Kubernetes objects found after rendering").with_hints(hints));
         }
-        self.read_with(import::read)
+        Ok(self.read_with(import::read)?)
     }
 
     fn read_with(&self, read: Reader) -> Result<Saved, String> {

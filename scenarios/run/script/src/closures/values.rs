@@ -31,9 +31,10 @@ pub fn kind(value: &Dynamic, known: &Kinds) -> Fallible<Kind> {
     let Ok(name) = value.clone().into_immutable_string() else {
         return Err(wrong("kind", "a string such as \"pods\"", value).into());
     };
-    kind_of(&name, &known.cached).or_else(|_| kind_of(&name, &known.defined)).map_err(|text| {
-        let hint = if text.ends_with('\n') { DEFINE_FIRST } else { "" };
-        Problem::with_lines(&(text + hint)).into()
+    kind_of(&name, &known.cached).or_else(|_| kind_of(&name, &known.defined)).map_err(|error| {
+        let mut problem = Problem::of(error);
+        problem.hint.get_or_insert_with(|| DEFINE_FIRST.to_owned());
+        problem.into()
     })
 }
 

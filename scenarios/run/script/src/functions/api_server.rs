@@ -1,7 +1,9 @@
 //! The API servers: their size, pods that are their clients, and certificates that expire.
 
+use diagnostics::Diagnostic;
 use rhai::{Dynamic, Engine, Map};
 use simulation::duration;
+use simulation::session::Actions;
 use simulation::transcript::Kind;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::world::{ApiClientsFigures, CERTIFICATE_LIFETIME};
@@ -56,7 +58,7 @@ const API_SERVER: Function = Function {
     arity: 1..=1,
     run: |call| {
         let size = to_json(call.arg(0)?).map_err(Problem::new)?;
-        super::faults::act(call, |session| session.resize_api_servers(&size))
+        super::faults::act(call, |session| Actions::of(session).resize_api_servers(&size))
     },
 };
 
@@ -75,7 +77,7 @@ const CERTIFICATES_EXPIRE: Function = Function {
         let after = call.duration(0)?;
         super::faults::act(call, |session| {
             if after > CERTIFICATE_LIFETIME.as_nanos() {
-                return Err("certificates are valid for at most one year, 8760h".to_owned());
+                return Err(Diagnostic::new("certificates are valid for at most one year, 8760h"));
             }
             session.world_mut().expire_certificates(Duration::from_nanos(after));
             Ok(format!("the certificates of the control plane expire in {}", duration::text(after)))
@@ -114,8 +116,7 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
 fn api_clients(call: &Call<'_>) -> Fallible<Dynamic> {
     let (target, asked) = (call.target_text(0, "target")?, to_json(call.arg(1)?).map_err(Problem::new)?);
     let mut host = borrow(call.host);
-    let (group, text) =
-        host.session()?.start_api_clients(&target, &asked).map_err(|text| Problem::with_lines(&text))?;
+    let (group, text) = Actions::of(host.session()?).start_api_clients(&target, &asked).map_err(Problem::of)?;
     host.say(Kind::Fault, &format!("↯ clients#{}: {text}", group + 1))?;
     Ok(Dynamic::from(ClientsHandle { cluster: ClusterNumber::of_latest(host.session()?), group }))
 }

@@ -47,7 +47,7 @@ fn chart(call: &Call<'_>) -> Fallible<Dynamic> {
         .get("describe")
         .map_or(Ok(false), |flag| flag.as_bool().map_err(|_| call.wrong("`describe`", "true or false", flag)))?;
     for key in ["runs", "describe"].into_iter().filter(|key| options.contains_key(*key)) {
-        request.needs_rows(key).map_err(problem)?;
+        request.needs_rows(key).map_err(|error| Problem::of(error.diagnostic()))?;
     }
 
     let kind = request.chosen_kind().as_str();
@@ -71,15 +71,11 @@ fn chart(call: &Call<'_>) -> Fallible<Dynamic> {
 
     let files = named_scenes(&figure, &file);
     for (name, scene) in &files {
-        host.session()?.add_output(name, picture.draw(scene).map_err(problem)?);
+        host.session()?.add_output(name, picture.draw(scene).map_err(Problem::new)?);
         host.charts.push(Chart { file: name.clone(), line: call.place().line, text: scene.description.clone() });
         host.say(Line::Output, &format!("chart files/{name}"))?;
     }
     Ok(files[0].0.clone().into())
-}
-
-fn problem(error: impl ToString) -> Problem {
-    Problem::with_lines(&error.to_string())
 }
 
 /// The description in the file that the map names, with the keys of the map in place of its own.
@@ -88,11 +84,12 @@ fn request(call: &Call<'_>, options: &Map) -> Fallible<FigureRequest> {
     if let Some(file) = options.get("figure") {
         let file = file.clone().into_string().map_err(|_| call.wrong("`figure`", "the name of a file", file))?;
         let text = borrow(call.host).session()?.folder().read(&file);
-        let text = text.map_err(|error| problem(format!("cannot read {file}: {error}")))?;
-        request = figure_text::from_toml(&file, &text).map_err(problem)?;
+        let text = text.map_err(|error| Problem::new(format!("cannot read {file}: {error}")))?;
+        request = figure_text::from_toml(&file, &text).map_err(|error| Problem::of(error.diagnostic()))?;
     }
     for (key, value) in options.iter().filter(|(key, _)| !OWN_KEYS.contains(&key.as_str())) {
-        figure_text::read(&mut request, key, &to_json(value).map_err(problem)?, &OWN_KEYS).map_err(problem)?;
+        let value = to_json(value).map_err(Problem::new)?;
+        figure_text::read(&mut request, key, &value, &OWN_KEYS).map_err(|error| Problem::of(error.diagnostic()))?;
     }
 
     if let Some(of) = &request.of {
@@ -101,9 +98,9 @@ fn request(call: &Call<'_>, options: &Map) -> Fallible<FigureRequest> {
         request.namespace = target.namespace;
     }
     if request.has_frames && !request.moves {
-        return Err(problem(FilmError::NoFrames).into());
+        return Err(Problem::of(FilmError::NoFrames.diagnostic()).into());
     }
-    request.check_kind().map_err(problem)?;
+    request.check_kind().map_err(|error| Problem::of(error.diagnostic()))?;
     Ok(request)
 }
 
@@ -120,13 +117,14 @@ fn draw(call: &Call<'_>, request: &FigureRequest, runs: Option<&Dynamic>) -> Fal
         let title = call.main.rsplit('/').next().and_then(|name| name.split('.').next()).unwrap_or_default();
         let session = &*host.session()?;
         let shown = session.clusters().and_then(|clusters| clusters.deleted()).unwrap_or(session);
-        return Ok(request.figure(shown, title, &theme).map_err(problem)?);
+        return Ok(request.figure(shown, title, &theme).map_err(|error| Problem::of(error.diagnostic()))?);
     };
 
     let sessions = forks.iter().filter_map(|fork| host.asides[*fork].session.as_ref());
     let materials = (1..).zip(sessions).map(|(number, session)| request.read(session, &format!("run {number}")));
     let materials = materials.collect::<Result<Vec<_>, ChartError>>();
-    Ok(materials.and_then(|materials| request.draw(&materials, &theme)).map_err(problem)?)
+    let figure = materials.and_then(|materials| request.draw(&materials, &theme));
+    Ok(figure.map_err(|error| Problem::of(error.diagnostic()))?)
 }
 
 fn forks(call: &Call<'_>, runs: &Dynamic) -> Fallible<Vec<usize>> {
@@ -136,13 +134,13 @@ fn forks(call: &Call<'_>, runs: &Dynamic) -> Fallible<Vec<usize>> {
 }
 
 fn architecture(call: &Call<'_>, request: &Request, file: &str, has_frames: bool) -> Fallible<Dynamic> {
-    let output = Output::new(file, has_frames).map_err(problem)?;
+    let output = Output::new(file, has_frames).map_err(|error| Problem::of(error.diagnostic()))?;
     let mut host = borrow(call.host);
     let theme = host.theme()?;
-    let film = film_request::film(request, host.session()?, &theme).map_err(problem)?;
+    let film = film_request::film(request, host.session()?, &theme).map_err(|error| Problem::of(error.diagnostic()))?;
     let names = output.names(&film);
     for (place, name) in names.iter().enumerate() {
-        host.session()?.add_output(name, output.draw(&film, place).map_err(problem)?);
+        host.session()?.add_output(name, output.draw(&film, place).map_err(|error| Problem::of(error.diagnostic()))?);
         let text = if has_frames { film.sentences()[place].clone() } else { film.description() };
         host.charts.push(Chart { file: name.clone(), line: call.place().line, text });
         host.say(Line::Output, &format!("chart files/{name}"))?;

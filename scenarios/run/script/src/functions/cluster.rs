@@ -62,7 +62,7 @@ fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
     for (name, value) in host.options.settings.clone() {
         if simulation::settings::is_name(&name) {
             if let Err(error) = simulation::settings::check(&name, &value) {
-                let problem = Problem::with_lines(&error.to_string());
+                let problem = Problem::of(error.diagnostic());
                 let hint = problem.hint.or_else(|| Some("this value comes from --set".to_owned()));
                 return Err(Problem { hint, ..problem }.into());
             }
@@ -71,8 +71,8 @@ fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
         }
     }
     let created = Session::create_unless(&host.files, &spec, &host.options.overrides, &host.options.interrupt);
-    let mut session = created.map_err(|text| {
-        let problem = Problem::with_lines(&text);
+    let mut session = created.map_err(|error| {
+        let problem = Problem::of(error);
         Problem { hint: problem.hint.or(origin), ..problem }
     })?;
 

@@ -62,7 +62,7 @@ fn controller(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
     let (map, mut functions) = described(call, &["reconcile"])?;
     let custom = borrow(call.host).session()?.custom_kinds();
-    let (spec, replicas) = spec::controller(&name, &map, &custom).map_err(|text| Problem::with_lines(&text))?;
+    let (spec, replicas) = spec::controller(&name, &map, &custom).map_err(Problem::of)?;
     let Some(reconcile) = functions.remove(0) else {
         return Err(Problem::new(format!("the controller `{name}` has no `reconcile`"))
             .hint("give it a closure: reconcile: |key, cache, api| { … }")
@@ -79,7 +79,7 @@ fn controller(call: &Call<'_>) -> Fallible<Dynamic> {
 fn scheduler_plugin(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
     let (map, functions) = described(call, &["filter", "score"])?;
-    let spec = spec::plugin(&name, &map).map_err(|text| Problem::with_lines(&text))?;
+    let spec = spec::plugin(&name, &map).map_err(Problem::of)?;
     let roles: Vec<(Role, FnPtr)> = [Role::Filter, Role::Score]
         .into_iter()
         .zip(functions)
@@ -96,7 +96,7 @@ fn scheduler_plugin(call: &Call<'_>) -> Fallible<Dynamic> {
     register(&mut host, call, roles, &name)?;
     let (scheduler, profile) = (spec.scheduler.as_deref(), spec.profile.as_deref());
     let world = host.session()?.world_mut();
-    world.add_plugin(&name, filters, scores, scheduler, profile).map_err(|text| Problem::with_lines(&text))?;
+    world.add_plugin(&name, filters, scores, scheduler, profile).map_err(Problem::new)?;
     host.say(Kind::Fault, &format!("the scheduler now has the plugin {name}"))?;
     Ok(Dynamic::UNIT)
 }

@@ -136,7 +136,7 @@ pub(super) fn drain(
 fn options(call: &Call<'_>) -> Fallible<DrainSpec> {
     let Some(given) = call.args.get(1) else { return Ok(DrainSpec::default()) };
     let value = to_json(given).map_err(Problem::new)?;
-    Ok(spec::drain::drain(&value).map_err(|text| Problem::with_lines(&text))?)
+    Ok(spec::drain::drain(&value).map_err(Problem::of)?)
 }
 
 /// `None` if the node is protected.

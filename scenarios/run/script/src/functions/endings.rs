@@ -1,5 +1,6 @@
 //! The handle that every fault returns, and its `end`.
 
+use diagnostics::Diagnostic;
 use rhai::{Dynamic, Engine};
 use simulation::session::{Session, Started};
 use simulation::transcript::Kind;
@@ -46,18 +47,21 @@ pub(super) fn register(engine: &mut Engine) {
 pub(super) fn begin_with(
     call: &Call<'_>,
     sign: &str,
-    does: impl FnOnce(&mut Session) -> Result<String, String>,
+    does: impl FnOnce(&mut Session) -> Result<String, Diagnostic>,
 ) -> Fallible<Dynamic> {
     let mut host = borrow(call.host);
     let (text, started) = host.session()?.starting(does);
-    for line in text.map_err(|text| Problem::with_lines(&text))?.lines() {
+    for line in text.map_err(Problem::of)?.lines() {
         host.say(Kind::Fault, &format!("{sign}{line}"))?;
     }
     Ok(Dynamic::from(host.add_fault(started, call.place())))
 }
 
 /// [`begin_with`] the usual sign.
-pub(super) fn begin(call: &Call<'_>, does: impl FnOnce(&mut Session) -> Result<String, String>) -> Fallible<Dynamic> {
+pub(super) fn begin(
+    call: &Call<'_>,
+    does: impl FnOnce(&mut Session) -> Result<String, Diagnostic>,
+) -> Fallible<Dynamic> {
     begin_with(call, "↯ ", does)
 }
 

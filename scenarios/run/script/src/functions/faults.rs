@@ -1,7 +1,8 @@
 //! Faults: processes that are killed or hang; disks and links that are slow, lossy or cut.
 
+use diagnostics::Diagnostic;
 use rhai::{Dynamic, ImmutableString};
-use simulation::session::Session;
+use simulation::session::{Actions, Session};
 use simulation::spec;
 use simulation::transcript::Kind;
 use wavetank_engine::faults::DropWhen;
@@ -283,30 +284,30 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 fn crash(call: &Call<'_>) -> Fallible<Dynamic> {
-    begin(call, each(call, |session, name| session.crash(name, false))?)
+    begin(call, each(call, |session, name| Actions::of(session).crash(name, false))?)
 }
 
 fn leader(call: &Call<'_>) -> Fallible<Dynamic> {
     let group = call.text(0, "component")?;
-    let name = borrow(call.host).session()?.leader(&group).map_err(|text| Problem::with_lines(&text))?;
+    let name = borrow(call.host).session()?.leader(&group).map_err(Problem::of)?;
     Ok(name.into())
 }
 
 fn terminate(call: &Call<'_>) -> Fallible<Dynamic> {
-    begin(call, each(call, |session, name| session.crash(name, true))?)
+    begin(call, each(call, |session, name| Actions::of(session).crash(name, true))?)
 }
 
 fn restart(call: &Call<'_>) -> Fallible<Dynamic> {
     let hint = "it undoes `crash`; to replace running pods, use kubectl(\"rollout restart …\")";
-    revive(call, hint, || act(call, each(call, Session::restart)?))
+    revive(call, hint, || act(call, each(call, |session, name| Actions::of(session).restart(name))?))
 }
 
 fn hang(call: &Call<'_>) -> Fallible<Dynamic> {
-    begin(call, each(call, Session::hang)?)
+    begin(call, each(call, |session, name| Actions::of(session).hang(name))?)
 }
 
 fn resume(call: &Call<'_>) -> Fallible<Dynamic> {
-    revive(call, "it undoes only `hang`", || act(call, each(call, Session::resume)?))
+    revive(call, "it undoes only `hang`", || act(call, each(call, |session, name| Actions::of(session).resume(name))?))
 }
 
 /// For a process that needs no repair the session has an error, and for pods it has none.
@@ -325,17 +326,17 @@ fn add_node(call: &Call<'_>) -> Fallible<Dynamic> {
     } else {
         return Err(call.wrong("node", "a name or a map like #{ name: \"worker-4\" }", node).into());
     };
-    act(call, |session| session.add_node(&value))
+    act(call, |session| Actions::of(session).add_node(&value))
 }
 
 /// An action for each of the processes named by the first argument.
 fn each(
     call: &Call<'_>,
-    does: fn(&mut Session, &str) -> Result<String, String>,
-) -> Fallible<impl FnOnce(&mut Session) -> Result<String, String>> {
+    does: fn(&mut Session, &str) -> Result<String, Diagnostic>,
+) -> Fallible<impl FnOnce(&mut Session) -> Result<String, Diagnostic>> {
     let names = names(call, 0)?;
     Ok(move |session: &mut Session| {
-        let texts: Result<Vec<String>, String> = names.iter().map(|name| does(session, name)).collect();
+        let texts: Result<Vec<String>, Diagnostic> = names.iter().map(|name| does(session, name)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -344,26 +345,25 @@ fn disk(call: &Call<'_>) -> Fallible<Dynamic> {
     let members = names(call, 0)?;
     let speed = call.arg(1)?;
     let speed = if speed.is_map() {
-        to_json(speed)
-            .map_err(Problem::new)
-            .and_then(|value| spec::etcd::disk(&value).map_err(|text| Problem::with_lines(&text)))?
+        to_json(speed).map_err(Problem::new).and_then(|value| spec::etcd::disk(&value).map_err(Problem::of))?
     } else {
         simulation::session::DiskSpeed { fsync: Some(Duration::from_nanos(call.duration(1)?)), bandwidth: None }
     };
     begin(call, |session| {
-        let texts: Result<Vec<String>, String> = members.iter().map(|member| session.disk(member, speed)).collect();
+        let texts: Result<Vec<String>, Diagnostic> =
+            members.iter().map(|member| Actions::of(session).disk(member, speed)).collect();
         Ok(texts?.join("\n"))
     })
 }
 
 fn partition(call: &Call<'_>) -> Fallible<Dynamic> {
     let (these, those) = (names(call, 0)?, names(call, 1)?);
-    begin(call, |session| session.cut(&texts(&these), &texts(&those), true))
+    begin(call, |session| Actions::of(session).cut(&texts(&these), &texts(&those), true))
 }
 
 fn cut(call: &Call<'_>) -> Fallible<Dynamic> {
     let (from, to) = (names(call, 0)?, names(call, 1)?);
-    begin(call, |session| session.cut(&texts(&from), &texts(&to), false))
+    begin(call, |session| Actions::of(session).cut(&texts(&from), &texts(&to), false))
 }
 
 fn packet_loss(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -378,7 +378,7 @@ fn packet_loss(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     let trouble = Trouble { loss, delay: Duration::ZERO };
     let what = format!("{} % packet loss", (loss * 1e6).round() / 1e4);
-    begin(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
+    begin(call, |session| Actions::of(session).trouble(&texts(&these), &texts(&those), trouble, &what))
 }
 
 fn slow_link(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -386,7 +386,7 @@ fn slow_link(call: &Call<'_>) -> Fallible<Dynamic> {
     let delay = call.duration(2)?;
     let trouble = Trouble { loss: 0.0, delay: Duration::from_nanos(delay) };
     let what = format!("slow link (+{})", simulation::duration::text(delay));
-    begin(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
+    begin(call, |session| Actions::of(session).trouble(&texts(&these), &texts(&those), trouble, &what))
 }
 
 fn slow_cpu(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -397,13 +397,14 @@ fn slow_cpu(call: &Call<'_>) -> Fallible<Dynamic> {
         return Err(call.wrong("factor", "a number from 1 to 10000", factor).into());
     };
     begin(call, |session| {
-        let texts: Result<Vec<String>, String> = servers.iter().map(|name| session.slow_cpu(name, number)).collect();
+        let texts: Result<Vec<String>, Diagnostic> =
+            servers.iter().map(|name| Actions::of(session).slow_cpu(name, number)).collect();
         Ok(texts?.join("\n"))
     })
 }
 
 fn full_disk(call: &Call<'_>) -> Fallible<Dynamic> {
-    begin(call, each(call, Session::full_disk)?)
+    begin(call, each(call, |session, name| Actions::of(session).full_disk(name))?)
 }
 
 /// A length of time with a sign. [ns]
@@ -424,7 +425,8 @@ fn offset(call: &Call<'_>) -> Fallible<i64> {
 fn clock_skew(call: &Call<'_>) -> Fallible<Dynamic> {
     let (processes, by) = (names(call, 0)?, offset(call)?);
     begin(call, |session| {
-        let texts: Result<Vec<String>, String> = processes.iter().map(|name| session.clock_skew(name, by)).collect();
+        let texts: Result<Vec<String>, Diagnostic> =
+            processes.iter().map(|name| Actions::of(session).clock_skew(name, by)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -432,7 +434,8 @@ fn clock_skew(call: &Call<'_>) -> Fallible<Dynamic> {
 fn watch_delay(call: &Call<'_>) -> Fallible<Dynamic> {
     let (clients, delay) = (names(call, 0)?, Duration::from_nanos(call.duration(1)?));
     begin(call, |session| {
-        let texts: Result<Vec<String>, String> = clients.iter().map(|name| session.watch_delay(name, delay)).collect();
+        let texts: Result<Vec<String>, Diagnostic> =
+            clients.iter().map(|name| Actions::of(session).watch_delay(name, delay)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -462,8 +465,8 @@ fn watch_drop(call: &Call<'_>) -> Fallible<Dynamic> {
         }
     };
     begin(call, |session| {
-        let texts: Result<Vec<String>, String> =
-            clients.iter().map(|name| session.watch_drop(name, when, expired)).collect();
+        let texts: Result<Vec<String>, Diagnostic> =
+            clients.iter().map(|name| Actions::of(session).watch_drop(name, when, expired)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -473,9 +476,9 @@ fn heal(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 /// Applies an action that is no fault to the cluster, and writes its description to the transcript.
-pub(super) fn act(call: &Call<'_>, does: impl FnOnce(&mut Session) -> Result<String, String>) -> Fallible<Dynamic> {
+pub(super) fn act(call: &Call<'_>, does: impl FnOnce(&mut Session) -> Result<String, Diagnostic>) -> Fallible<Dynamic> {
     let mut host = borrow(call.host);
-    let text = does(host.session()?).map_err(|text| Problem::with_lines(&text))?;
+    let text = does(host.session()?).map_err(Problem::of)?;
     for line in text.lines() {
         host.say(Kind::Fault, &format!("↯ {line}"))?;
     }

@@ -1,7 +1,7 @@
 //! Load: clients that write at a rate, the work that pods are given, and the metrics that autoscalers read.
 
 use rhai::{Dynamic, Engine, Map};
-use simulation::session::LoadFigures;
+use simulation::session::{Actions, LoadFigures};
 use simulation::spec;
 use simulation::transcript::Kind;
 
@@ -134,7 +134,7 @@ fn load(call: &Call<'_>) -> Fallible<Dynamic> {
         return Err(call.wrong("description", "a map", described).into());
     }
     let value = to_json(described).map_err(Problem::new)?;
-    let spec = spec::load::load(&value).map_err(|text| Problem::with_lines(&text))?;
+    let spec = spec::load::load(&value).map_err(Problem::of)?;
     let text = spec::load::text(&spec);
     let mut host = borrow(call.host);
     let is_limit_chosen = value.get("at_once").is_some() && spec.at_once as u64 <= spec.objects;
@@ -153,7 +153,7 @@ fn demand(call: &Call<'_>) -> Fallible<Dynamic> {
         let (demand, text) = spec::demand::demand(&value, session.folder())?;
         let mut lines = Vec::new();
         for target in &targets {
-            session.demand(target, (&demand, &text)).map_err(|error| error.to_string())?;
+            session.demand(target, (&demand, &text)).map_err(|error| error.diagnostic())?;
             lines.push(format!("demand on {target}: {text}"));
         }
         Ok(lines.join("\n"))
@@ -168,7 +168,7 @@ fn metric(call: &Call<'_>, target: Option<&str>) -> Fallible<Dynamic> {
     super::faults::act(call, |session| {
         let metric = spec::metric::metric(&name, &value, session.folder())?;
         let words = metric.amount.words.clone();
-        let readers = session.set_metric(target, metric)?;
+        let readers = Actions::of(session).set_metric(target, metric)?;
         let what =
             target.map_or_else(|| format!("external metric {name}"), |target| format!("metric {name} of {target}"));
         Ok(format!("{what}: {words}; {readers}"))

@@ -1,6 +1,8 @@
 //! Faults of registries and whole machines: failing pulls, resource pressure, graceful shutdown; also static pods.
 
+use diagnostics::Diagnostic;
 use rhai::{Dynamic, ImmutableString};
+use simulation::session::Actions;
 use simulation::spec;
 use wavetank_engine::registry::Trouble;
 
@@ -260,9 +262,10 @@ fn pressure(call: &Call<'_>) -> Fallible<Dynamic> {
         return Err(call.wrong("rest", "a map like #{ memory_available: \"50Mi\" }", left).into());
     }
     let value = to_json(left).map_err(Problem::new)?;
-    let left = spec::kubelet::pressure(&value).map_err(|text| Problem::with_lines(&text))?;
+    let left = spec::kubelet::pressure(&value).map_err(Problem::of)?;
     begin(call, |session| {
-        let texts: Result<Vec<String>, String> = nodes.iter().map(|node| session.node_pressure(node, &left)).collect();
+        let texts: Result<Vec<String>, Diagnostic> =
+            nodes.iter().map(|node| Actions::of(session).node_pressure(node, &left)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -270,7 +273,8 @@ fn pressure(call: &Call<'_>) -> Fallible<Dynamic> {
 fn pod_network_down(call: &Call<'_>) -> Fallible<Dynamic> {
     let nodes = names(call, 0)?;
     begin(call, |session| {
-        let texts: Result<Vec<String>, String> = nodes.iter().map(|node| session.pod_network_down(node)).collect();
+        let texts: Result<Vec<String>, Diagnostic> =
+            nodes.iter().map(|node| Actions::of(session).pod_network_down(node)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -279,8 +283,8 @@ fn relief(call: &Call<'_>) -> Fallible<Dynamic> {
     let (nodes, nothing) = (node_names(call)?, Default::default());
     tidy_up(call, || {
         act(call, |session| {
-            let texts: Result<Vec<String>, String> =
-                nodes.iter().map(|node| session.node_pressure(node, &nothing)).collect();
+            let texts: Result<Vec<String>, Diagnostic> =
+                nodes.iter().map(|node| Actions::of(session).node_pressure(node, &nothing)).collect();
             Ok(texts?.join("\n"))
         })
     })
@@ -289,7 +293,8 @@ fn relief(call: &Call<'_>) -> Fallible<Dynamic> {
 fn shutdown(call: &Call<'_>) -> Fallible<Dynamic> {
     let nodes = node_names(call)?;
     begin(call, |session| {
-        let texts: Result<Vec<String>, String> = nodes.iter().map(|node| session.shut_down(node)).collect();
+        let texts: Result<Vec<String>, Diagnostic> =
+            nodes.iter().map(|node| Actions::of(session).shut_down(node)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -308,15 +313,15 @@ fn static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
             _ => return Err(Problem::new("the manifest of a static pod must be one YAML document").into()),
         }
     };
-    act(call, |session| session.static_pod(&node, &value))
+    act(call, |session| Actions::of(session).static_pod(&node, &value))
 }
 
 fn restore_static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
     let (node, name) = (call.target_text(0, "node")?, call.text(1, "pod")?);
-    act(call, |session| session.restore_static_pod(&node, &name))
+    act(call, |session| Actions::of(session).restore_static_pod(&node, &name))
 }
 
 fn remove_static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
     let (node, name) = (call.target_text(0, "node")?, call.text(1, "pod")?);
-    begin(call, |session| session.remove_static_pod(&node, &name))
+    begin(call, |session| Actions::of(session).remove_static_pod(&node, &name))
 }

@@ -232,7 +232,7 @@ pub(super) fn look<T>(
     let mut host = borrow(call.host);
     let Host { session, reading, .. } = &mut *host;
     let session = session.as_mut().ok_or_else(crate::host::no_cluster)?;
-    let kind = session.kind(&kind.to_lowercase()).map_err(|text| Problem::with_lines(&text))?;
+    let kind = kind_of(&kind.to_lowercase(), &session.custom_kinds()).map_err(Problem::of)?;
     session.world_mut().before_reading(kind);
     Ok(look(reading, session, kind))
 }

@@ -138,11 +138,10 @@ fn chaos(call: &Call<'_>) -> Fallible<Dynamic> {
     if !map.is_map() {
         return Err(call.wrong("faults", "a map such as #{ node_mtbf: \"2h\" }", map).into());
     }
-    let wanted =
-        chaos::Wanted::read(&to_json(map).map_err(Problem::new)?).map_err(|text| Problem::with_lines(&text))?;
+    let wanted = chaos::Wanted::read(&to_json(map).map_err(Problem::new)?).map_err(Problem::of)?;
     let mut host = borrow(call.host);
     let now = host.session()?.now();
-    let faults = wanted.draw(host.session()?).map_err(|text| Problem::with_lines(&text))?;
+    let faults = wanted.draw(host.session()?).map_err(Problem::of)?;
     let (count, until) = (faults.len(), wanted.until(now));
     let handle = host.add_fault(Started::default(), call.place());
     host.idle_chaos.insert(handle);

@@ -1,7 +1,7 @@
 //! The programs in the containers: answers to probes, output, results of commands.
 
 use rhai::{Array, Dynamic};
-use simulation::session::Pods;
+use simulation::session::{Actions, Pods};
 use wavetank_engine::objects::Uid;
 
 use super::endings::begin;
@@ -115,7 +115,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 
 fn health(call: &Call<'_>) -> Fallible<Dynamic> {
     let (pods, probe, outcome) = (pods(call)?, call.text(1, "probe")?, call.text(2, "outcome")?);
-    begin(call, |session| session.health(&pods, &probe, &outcome))
+    begin(call, |session| Actions::of(session).health(&pods, &probe, &outcome))
 }
 
 fn fail_requests(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -132,7 +132,7 @@ fn fail_requests(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     begin(call, |session| {
         let lines: Result<Vec<String>, _> = targets.iter().map(|it| session.fail_requests(it, share, status)).collect();
-        lines.map(|lines| lines.join("\n")).map_err(|error| error.to_string())
+        lines.map(|lines| lines.join("\n")).map_err(|error| error.diagnostic())
     })
 }
 
@@ -141,15 +141,15 @@ fn prints(call: &Call<'_>) -> Fallible<Dynamic> {
     let container = if call.args.len() > 2 { Some(call.text(1, "container")?) } else { None };
     let text = call.text(call.args.len() - 1, "text")?;
     let mut host = borrow(call.host);
-    let printed = host.session()?.prints(&pods, container.as_deref(), &text);
-    printed.map_err(|text| Problem::with_lines(&text))?;
+    let printed = Actions::of(host.session()?).prints(&pods, container.as_deref(), &text);
+    printed.map_err(Problem::of)?;
     Ok(Dynamic::UNIT)
 }
 
 fn kill_container(call: &Call<'_>) -> Fallible<Dynamic> {
     let pods = pods(call)?;
     let container = if call.args.len() > 1 { Some(call.text(1, "container")?) } else { None };
-    begin(call, |session| session.kill_container(&pods, container.as_deref()))
+    begin(call, |session| Actions::of(session).kill_container(&pods, container.as_deref()))
 }
 
 fn on_exec(call: &Call<'_>) -> Fallible<Dynamic> {

@@ -80,8 +80,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     },
 ];
 
-fn explain<E: ToString>(error: E) -> Problem {
-    Problem::with_lines(&error.to_string())
+fn explain(error: NameError) -> Problem {
+    Problem::new(error.to_string())
 }
 
 fn real_controller(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -102,21 +102,21 @@ fn real_controller(call: &Call<'_>) -> Fallible<Dynamic> {
     let folder = host.options.overrides.folder.clone();
     let process = Supervisor::of(host.session()?)
         .start_real_controller(Controller { name, words, folder, account })
-        .map_err(explain)?;
+        .map_err(|error| Problem::of(error.diagnostic()))?;
     host.say(Kind::Fault, &format!("{process} starts"))?;
     Ok(process.into())
 }
 
 fn fail_write(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "controller")?;
-    let write = call.text(1, "write")?.parse().map_err(explain::<NameError>)?;
-    let fault = call.text(2, "fault")?.parse().map_err(explain::<NameError>)?;
-    act(call, |session| Supervisor::of(session).fail_write(&name, write, fault).map_err(|error| error.to_string()))
+    let write = call.text(1, "write")?.parse().map_err(explain)?;
+    let fault = call.text(2, "fault")?.parse().map_err(explain)?;
+    act(call, |session| Supervisor::of(session).fail_write(&name, write, fault).map_err(|error| error.diagnostic()))
 }
 
 fn hold_watches(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "controller")?;
-    begin(call, |session| Supervisor::of(session).hold_watches(&name).map_err(|error| error.to_string()))
+    begin(call, |session| Supervisor::of(session).hold_watches(&name).map_err(|error| error.diagnostic()))
 }
 
 fn restart_stale(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -125,7 +125,7 @@ fn restart_stale(call: &Call<'_>) -> Fallible<Dynamic> {
         .to_string()
         .parse()
         .map_err(|_| call.wrong("resource_version", "the resourceVersion of an object", given))?;
-    begin(call, |session| Supervisor::of(session).restart_stale(&name, revision).map_err(|error| error.to_string()))
+    begin(call, |session| Supervisor::of(session).restart_stale(&name, revision).map_err(|error| error.diagnostic()))
 }
 
 /// In a run of `explore`, what follows a command sees what the controller has made of it.

@@ -35,7 +35,7 @@ fn render(call: &Call<'_>) -> Fallible<Dynamic> {
 
     let host = borrow(call.host);
     let objects = render::for_script(&host.files.folder(&host.options.overrides.folder), &path, &options)
-        .map_err(|error| Problem::of(&error.diagnostic()))?;
+        .map_err(|error| Problem::of(error.diagnostic()))?;
     Ok(Vec::from_iter(objects.iter().map(api::yaml_text)).join("---\n").into())
 }
 

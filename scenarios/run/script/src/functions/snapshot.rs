@@ -3,6 +3,7 @@
 use rhai::Dynamic;
 use serde_json::Value;
 use simulation::history::ChosenObjects;
+use simulation::kinds::kind_of;
 use simulation::target::{Selection, Target};
 
 use super::targets::select;
@@ -83,7 +84,7 @@ fn snapshot_trace(call: &Call<'_>) -> Fallible<Dynamic> {
     let session = host.session()?;
     let mut chosen = ChosenObjects { objects: Vec::new(), namespace: target.namespace().to_owned(), selector };
     for Selection { kind, name, .. } in &selections {
-        chosen.objects.push((session.kind(kind).map_err(|text| Problem::with_lines(&text))?, name.clone()));
+        chosen.objects.push((kind_of(kind, &session.custom_kinds()).map_err(Problem::of)?, name.clone()));
     }
 
     if let Some(index) = session.trace_objects(chosen) {

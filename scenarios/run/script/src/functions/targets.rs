@@ -44,7 +44,7 @@ pub(super) fn names(call: &Call<'_>, index: usize) -> Fallible<Vec<ImmutableStri
 }
 
 pub(super) fn explain_target(error: PodTargetError) -> Problem {
-    Problem::with_lines(&error.to_string())
+    Problem::of(error.diagnostic())
 }
 
 /// The texts of one target or object, or of a list of them.
@@ -87,7 +87,7 @@ pub(super) fn read_selection(text: &str) -> Result<Selection, Problem> {
 }
 
 pub(super) fn select(target: &Target) -> Result<Selection, Problem> {
-    target.select().map_err(|error| Problem::of(&error))
+    target.select().map_err(Problem::of)
 }
 
 pub(super) fn is_selected(selection: &Selection, object: &Object) -> bool {

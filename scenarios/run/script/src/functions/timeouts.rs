@@ -113,14 +113,14 @@ impl Timeout<'_> {
         if found.is_empty() {
             let target = self.portion.map_or(self.target, |portion| &portion.selection);
             let similar = suggest_target(session, target).map(|hint| Problem::new("").hint(hint));
-            return similar.or_else(|| Some(Problem::of(&explain_absence(session, target)?)));
+            return similar.or_else(|| Some(Problem::of(explain_absence(session, target)?)));
         }
         let object = found.iter().find(|object| !holds(self.state, object))?;
         let stored = object.as_stored()?;
         if *self.state == WantedState::Deleted && !stored.meta().deleting() {
-            return Some(Problem::of(&explain_presence(session, stored)));
+            return Some(Problem::of(explain_presence(session, stored)));
         }
-        self.suggest_state(object).or_else(|| Some(Problem::of(&find_awaited(session, stored)?)))
+        self.suggest_state(object).or_else(|| Some(Problem::of(find_awaited(session, stored)?)))
     }
 
     fn suggest_state(&self, object: &Object) -> Option<Problem> {

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use diagnostics::Diagnostic;
 use rhai::{Array, Dynamic};
 use serde_json::{Value, json};
 use simulation::hints::did_you_mean;
 use simulation::policy::pattern;
 use simulation::session::trials::{Trial, TrialTargets};
-use simulation::session::{Nanos, Session};
+use simulation::session::{Actions, Nanos, Session};
 use simulation::spec::drain::DrainSpec;
 use simulation::target::Target;
 use simulation::transcript::Kind;
@@ -279,9 +280,9 @@ fn lose_crowded_nodes(call: &Call<'_>) -> Fallible<()> {
     if crowded.is_empty() {
         return Ok(());
     }
-    crowded.iter().try_for_each(|node| act(call, |session| session.crash(node, false)))?;
+    crowded.iter().try_for_each(|node| act(call, |session| Actions::of(session).crash(node, false)))?;
     pass_to(call, now(call) + MINUTE)?;
-    crowded.iter().try_for_each(|node| act(call, |session| session.restart(node)))?;
+    crowded.iter().try_for_each(|node| act(call, |session| Actions::of(session).restart(node)))?;
     wait_until_complete(call, &workloads, MOVE)
 }
 
@@ -300,7 +301,7 @@ fn wait_until_complete(call: &Call<'_>, workloads: &[Subject], limit: Nanos) -> 
 fn add_node(call: &Call<'_>, mut node: Value, prefix: &str) -> Fallible<String> {
     let name = with_session(call, |session| format!("trial-{prefix}-{}", session.world().setup().nodes.len() + 1))?;
     node["name"] = name.as_str().into();
-    act(call, |session| session.add_node(&node))?;
+    act(call, |session| Actions::of(session).add_node(&node))?;
     Ok(name)
 }
 
@@ -317,8 +318,8 @@ fn run_quietly(call: &Call<'_>, words: &[&str]) -> Fallible<Option<String>> {
     Ok((exit.code != 0).then(|| exit.stderr.trim().to_owned()))
 }
 
-fn act<E: AsRef<str>>(call: &Call<'_>, action: impl FnOnce(&mut Session) -> Result<String, E>) -> Fallible<()> {
-    with_session(call, action)?.map(drop).map_err(|text| Problem::with_lines(text.as_ref()).into())
+fn act(call: &Call<'_>, action: impl FnOnce(&mut Session) -> Result<String, Diagnostic>) -> Fallible<()> {
+    with_session(call, action)?.map(drop).map_err(|error| Problem::of(error).into())
 }
 
 fn with_session<T>(call: &Call<'_>, action: impl FnOnce(&mut Session) -> T) -> Fallible<T> {

@@ -1,6 +1,7 @@
 //! Admission webhooks: functions of the script that the API server calls for requests.
 
 use rhai::Dynamic;
+use simulation::session::Actions;
 use simulation::session::effects::Request;
 use simulation::spec::webhooks as spec;
 use simulation::transcript::Kind;
@@ -86,7 +87,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 fn webhook(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
     let (map, mut functions) = described(call, &["admit"])?;
-    let described = spec::webhook(&name, &map).map_err(|text| Problem::with_lines(&text))?;
+    let described = spec::webhook(&name, &map).map_err(Problem::of)?;
     let Some(admit) = functions.remove(0) else {
         return Err(Problem::new(format!("the webhook `{name}` has no `admit`"))
             .hint("give it a closure: admit: |request| { allow() }")
@@ -112,18 +113,18 @@ fn webhook(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn webhook_down(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
-    begin_with(call, "", |session| session.webhook_down(&name))
+    begin_with(call, "", |session| Actions::of(session).webhook_down(&name))
 }
 
 fn webhook_slow(call: &Call<'_>) -> Fallible<Dynamic> {
     let (name, latency) = (call.text(0, "name")?, call.duration(1)?);
-    begin_with(call, "", |session| session.webhook_slow(&name, latency))
+    begin_with(call, "", |session| Actions::of(session).webhook_slow(&name, latency))
 }
 
 fn webhook_up(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
     let mut host = borrow(call.host);
-    let text = host.session()?.webhook_up(&name).map_err(|text| Problem::with_lines(&text))?;
+    let text = Actions::of(host.session()?).webhook_up(&name).map_err(Problem::of)?;
     host.say(Kind::Fault, &text)?;
     Ok(Dynamic::UNIT)
 }

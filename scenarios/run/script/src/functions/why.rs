@@ -44,7 +44,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
 fn why(call: &Call<'_>) -> Fallible<Dynamic> {
     let mut selections = Vec::new();
     for target in read_targets(call)? {
-        selections.push(select_for_story(&target).map_err(|error| Problem::of(&error))?);
+        selections.push(select_for_story(&target).map_err(Problem::of)?);
     }
     let state = if call.args.len() > 1 { Some(call.text(1, "state")?) } else { None };
     let mut host = borrow(call.host);

@@ -131,7 +131,7 @@ impl Host {
         }
         for (((file, line), _), problem) in results {
             if let Some(problem) = problem {
-                self.effects.warn(Place { file: file.to_string(), line, column: 0 }, Problem::of(&problem));
+                self.effects.warn(Place { file: file.to_string(), line, column: 0 }, Problem::of(problem));
             }
         }
     }

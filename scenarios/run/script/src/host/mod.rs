@@ -333,7 +333,7 @@ impl Host {
     pub fn theme(&self) -> Result<Theme, Problem> {
         let fonts = self.options.fonts.clone();
         let Some(project) = &self.project else { return Ok(Theme::light().with_fonts(fonts)) };
-        project.theme(fonts).map_err(|error| Problem::of(&error.diagnostic()))
+        project.theme(fonts).map_err(|error| Problem::of(error.diagnostic()))
     }
 
     /// The cluster; a problem if there is none yet.

@@ -8,7 +8,7 @@ use simulation::spec::{self, keys};
 use wavetank_engine::Setup;
 
 fn of(spec: Value) -> Result<Setup, String> {
-    spec::setup(&spec, &Overrides::default().context(&UserFiles::real()))
+    spec::setup(&spec, &Overrides::default().context(&UserFiles::real())).map_err(|error| error.to_string())
 }
 
 /// The value of an example in the tables.

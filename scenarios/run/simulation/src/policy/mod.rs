@@ -7,6 +7,7 @@ mod exception;
 pub(crate) mod load_balancer;
 pub mod pattern;
 
+use diagnostics::Diagnostic;
 use request_paths::Address;
 use wavetank_engine::objects::labels::Labels;
 
@@ -71,15 +72,26 @@ pub struct Annotated {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub enum PolicyError {
-    #[error("`{key}` cannot be {value:?}\n{hint}")]
     Value { key: &'static str, value: String, hint: String },
-    #[error("this entry has no `{0}`")]
     Missing(&'static str),
-    #[error("`{0}` must be a list of tables\nbegin each entry with [[{0}]]")]
     NoList(&'static str),
-    #[error("did you mean `{PREFIX}{0}`?")]
     Misspelt(&'static str),
+}
+
+impl PolicyError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            PolicyError::Value { key, value, hint } => {
+                Diagnostic::new(format!("`{key}` cannot be {value:?}")).with_plain_hint(hint)
+            }
+            PolicyError::Missing(key) => Diagnostic::new(format!("this entry has no `{key}`")),
+            PolicyError::NoList(list) => Diagnostic::new(format!("`{list}` must be a list of tables"))
+                .with_plain_hint(format!("begin each entry with [[{list}]]")),
+            PolicyError::Misspelt(meant) => Diagnostic::new(format!("did you mean `{PREFIX}{meant}`?")),
+        }
+    }
 }
 
 impl Policy {

@@ -5,6 +5,7 @@
 
 use std::path::PathBuf;
 
+use diagnostics::{Diagnostic, Hint};
 use import::Saved;
 use inputs::files::Folder;
 use inputs::render;
@@ -101,11 +102,11 @@ impl ProjectFile {
     /// Reads the cluster of `from`, with no more rights than a script in the project has.
     #[doc(hidden)]
     pub fn rendered_cluster(&self, options: &render::Options) -> Result<render::Rendered, ProjectError> {
-        let with_line = |text: String| self.wrong_value("from", &text);
+        let with_line = |why: Diagnostic| self.wrong_value("from", &why);
         for name in from(&self.cluster) {
-            self.root.locate(name.as_ref()).map_err(|why| with_line(format!("{name}: {why}")))?;
+            self.root.locate(name.as_ref()).map_err(|why| with_line(Diagnostic::new(why).with_context(name)))?;
         }
-        render::one_in(&self.root, &self.saved_paths(), options).map_err(|error| with_line(error.to_string()))
+        render::one_in(&self.root, &self.saved_paths(), options).map_err(|error| with_line(error.diagnostic()))
     }
 
     /// Whether one of [`Self::saved_paths`] would gain no rights on the command line, where a chart starts helm.
@@ -129,17 +130,21 @@ impl ProjectFile {
         let overrides = Overrides { folder: self.root.path.clone(), ..Overrides::default() };
         let context = overrides.context(&self.root.files);
         for (key, value) in self.cluster.iter().filter(|(key, _)| !CHECKED_LATER.contains(&key.as_str())) {
-            spec::setup(&json!({ key: value }), &context).map_err(|text| self.wrong_value(key, &text))?;
+            spec::setup(&json!({ key: value }), &context).map_err(|why| self.wrong_value(key, &why))?;
         }
         Ok(())
     }
 
     /// The error is at the key within `key` that its text names, if there is one.
-    fn wrong_value(&self, key: &str, text: &str) -> ProjectError {
+    fn wrong_value(&self, key: &str, why: &Diagnostic) -> ProjectError {
         let name = full_name("cluster", key);
+        let text = why.to_string();
         let mut quoted = text.split('`').skip(1).step_by(2);
         let inner = quoted.find_map(|word| self.document.line(&format!("{name}.{word}")));
-        self.error(inner.or(self.document.line(&name)), Cause::Value(in_toml(text)))
+
+        let hints = why.hints.iter().map(|hint| Hint::new(in_toml(&hint.text)));
+        let converted = Diagnostic::new(in_toml(&why.without_hints())).with_hints(hints);
+        self.error(inner.or(self.document.line(&name)), Cause::of_value(converted))
     }
 
     fn with_paths(&self, change: &dyn Fn(&str) -> String) -> Keys {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_reports::drawing::figure::PictureRule;
@@ -44,25 +45,43 @@ pub enum RunMode {
 }
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 enum CourseError {
-    #[error("`rules` must be a list of tables\nbegin each with [[course.rules]]")]
     NoList,
-    #[error("`run` cannot be {0:?}\nwrite \"show\", \"last\", \"fork\" or \"background\"")]
     Mode(String),
-    #[error("`picture` cannot be {name:?}\nwrite one of {known}")]
     Picture { name: String, known: String },
-    #[error("`{0}` must not be empty")]
     Empty(&'static str),
-    #[error("the rule has no effect\ngive it `run`, `fails`, `setup`, `values`, `replace`, `picture` or `continues`")]
     NoEffect,
-    #[error("`continues` applies to whole lessons\ngive the rule `pages`, and neither `heading` nor `command`")]
     Continues,
-    #[error("`replace` needs a command to replace\ngive the rule `command`, and do not give it `run = \"show\"`")]
     Replace,
-    #[error("a command that is only shown cannot fail\nremove `fails` or `run`")]
     ShownFails,
-    #[error("the chapter {0:?} matches no file\npaths are relative to the folder of this file")]
     NoChapter(String),
+}
+
+impl CourseError {
+    fn diagnostic(&self) -> Diagnostic {
+        match self {
+            CourseError::NoList => {
+                Diagnostic::new("`rules` must be a list of tables").with_plain_hint("begin each with [[course.rules]]")
+            }
+            CourseError::Mode(mode) => Diagnostic::new(format!("`run` cannot be {mode:?}"))
+                .with_plain_hint("write \"show\", \"last\", \"fork\" or \"background\""),
+            CourseError::Picture { name, known } => Diagnostic::new(format!("`picture` cannot be {name:?}"))
+                .with_plain_hint(format!("write one of {known}")),
+            CourseError::Empty(key) => Diagnostic::new(format!("`{key}` must not be empty")),
+            CourseError::NoEffect => Diagnostic::new("the rule has no effect")
+                .with_plain_hint("give it `run`, `fails`, `setup`, `values`, `replace`, `picture` or `continues`"),
+            CourseError::Continues => Diagnostic::new("`continues` applies to whole lessons")
+                .with_plain_hint("give the rule `pages`, and neither `heading` nor `command`"),
+            CourseError::Replace => Diagnostic::new("`replace` needs a command to replace")
+                .with_plain_hint("give the rule `command`, and do not give it `run = \"show\"`"),
+            CourseError::ShownFails => {
+                Diagnostic::new("a command that is only shown cannot fail").with_plain_hint("remove `fails` or `run`")
+            }
+            CourseError::NoChapter(pattern) => Diagnostic::new(format!("the chapter {pattern:?} matches no file"))
+                .with_plain_hint("paths are relative to the folder of this file"),
+        }
+    }
 }
 
 impl CourseRule {
@@ -174,17 +193,19 @@ impl ProjectFile {
             let found = self.expand(&pattern);
             if found.is_empty() {
                 let line = self.document.line("course.chapters");
-                return Err(self.error(line, Cause::Value(CourseError::NoChapter(pattern).to_string())));
+                return Err(self.error(line, Cause::of_value(CourseError::NoChapter(pattern).diagnostic())));
             }
             chapters.extend(found.into_iter().filter(|path| seen.insert(path.clone())));
         }
         Ok(chapters.into_iter().map(|path| self.root.path.join(path)).collect())
     }
 
-    /// An error or warning about a rule.
+    /// An error or warning about a rule. A second line of `text` is a hint.
     #[doc(hidden)]
     pub fn about_rule(&self, rule: &CourseRule, text: &dyn std::fmt::Display) -> ProjectError {
-        self.error(Some(rule.line), Cause::Value(text.to_string()))
+        let text = text.to_string();
+        let (message, hint) = text.split_once('\n').unwrap_or((&text, ""));
+        self.error(Some(rule.line), Cause::of_value(Diagnostic::new(message).with_hint(hint)))
     }
 
     /// The paths that match a pattern and may be read, sorted by name.
@@ -208,7 +229,7 @@ impl ProjectFile {
 
     pub(super) fn read_course_rules(&self) -> Result<Vec<CourseRule>, ProjectError> {
         let Some(course) = self.document.values.get("course").and_then(Value::as_object) else { return Ok(Vec::new()) };
-        let error = |line: usize, why: CourseError| self.error(Some(line), Cause::Value(why.to_string()));
+        let error = |line: usize, why: CourseError| self.error(Some(line), Cause::of_value(why.diagnostic()));
         let top = ["course.values", "course.setup", "course"].into_iter().find_map(|key| self.document.line(key));
         let top = top.unwrap_or(1);
         let start = self.document.line(RULES).unwrap_or(top);

@@ -38,7 +38,7 @@ impl ProjectFile {
     ) -> Result<Vec<(Option<usize>, T)>, ProjectError> {
         let Some(tables) = self.document.values.get(list) else { return Ok(Vec::new()) };
         let error = |line: Option<usize>, why: PolicyError| {
-            self.error(line.or(self.document.line(list)), Cause::Value(why.to_string()))
+            self.error(line.or(self.document.line(list)), Cause::of_value(why.diagnostic()))
         };
         let no_list = || error(None, PolicyError::NoList(list));
 

@@ -18,7 +18,7 @@ impl ProjectFile {
         let Some(wrong) = wrong else { return Ok(()) };
         let text =
             format!("`{KEY}` must be a URL such as \"https://github.com/OWNER/NAME\", or a list of them, not {wrong}");
-        Err(self.error(self.document.line(KEY), Cause::Value(text)))
+        Err(self.error(self.document.line(KEY), Cause::of_value(text.into())))
     }
 
     fn repository_values(&self) -> &[Value] {

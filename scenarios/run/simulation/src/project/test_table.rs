@@ -44,6 +44,6 @@ impl ProjectFile {
 
     fn test_error(&self, key: &str, why: &dyn Display) -> ProjectError {
         let name = format!("test.{key}");
-        self.error(self.document.line(&name), Cause::Value(format!("`{name}`: {why}")))
+        self.error(self.document.line(&name), Cause::of_value(format!("`{name}`: {why}").into()))
     }
 }

@@ -1,8 +1,8 @@
 //! The table `[theme]`: palette, typeface and words of all pictures. It is read when something is drawn.
 
-use std::fmt::Display;
 use std::path::Path;
 
+use diagnostics::{Diagnostic, Hint};
 use serde_json::Value;
 use wavetank_reports::font::{Typeface, Weight};
 use wavetank_reports::theme::{Palette, Style, Words};
@@ -35,7 +35,10 @@ impl ProjectFile {
             } else {
                 palette.set(name, &as_text(value))
             };
-            added.map_err(|why| self.theme_error(&format!("{table}.{name}"), &why))?;
+            if let Err(why) = added {
+                let why = Diagnostic::new(why.message()).with_hint(why.hint());
+                return Err(self.theme_error(&format!("{table}.{name}"), why));
+            }
         }
         Ok(palette)
     }
@@ -44,15 +47,15 @@ impl ProjectFile {
         let mut typeface = Typeface::named(self.theme_text("font_family"));
         for (key, weight) in [("font", Weight::Regular), ("bold_font", Weight::Bold)] {
             let Some(name) = self.theme_text(key) else { continue };
-            let unreadable = |why: &dyn Display| self.theme_error(key, &format!("cannot read {name}: {why}"));
-            let hint = if name.contains('.') {
-                ""
-            } else {
-                "\nthis key takes the path of a font file; to give the name of a font, use `font_family`"
-            };
+            let unreadable = |why: Diagnostic| self.theme_error(key, why.with_context(format!("cannot read {name}")));
+            let hint = "this key takes the path of a font file; to give the name of a font, use `font_family`";
+            let hint = (!name.contains('.')).then(|| Hint::new(hint));
 
-            let bytes = self.root.file(Path::new(name), MAX_FONT).map_err(|why| unreadable(&format!("{why}{hint}")))?;
-            typeface.add_file(weight, bytes).map_err(|why| unreadable(&why))?;
+            let bytes = self.root.file(Path::new(name), MAX_FONT);
+            let bytes = bytes.map_err(|why| unreadable(Diagnostic::new(why).with_hints(hint)))?;
+            if let Err(why) = typeface.add_file(weight, bytes) {
+                return Err(unreadable(Diagnostic::new(why.message()).with_hint(why.hint())));
+            }
         }
         Ok(typeface)
     }
@@ -63,7 +66,10 @@ impl ProjectFile {
         words.thousands_separator = self.separator("thousands_separator")?;
         for (label, translation) in self.theme_table("words") {
             let translation = translation.as_str().expect("the reader has checked its type");
-            words.add(label, translation).map_err(|why| self.theme_error("words", &why))?;
+            if let Err(why) = words.add(label, translation) {
+                let why = Diagnostic::new(why.message()).with_hints(why.hint().map(Hint::new));
+                return Err(self.theme_error("words", why));
+            }
         }
         Ok(words)
     }
@@ -71,7 +77,7 @@ impl ProjectFile {
     fn separator(&self, key: &str) -> Result<Option<String>, ProjectError> {
         let text = self.theme_text(key);
         if text.is_some_and(|text| text.chars().count() > 1 || text.contains(char::is_control)) {
-            return Err(self.theme_error(key, &"it must be one character, such as \",\""));
+            return Err(self.theme_error(key, Diagnostic::new("it must be one character, such as \",\"")));
         }
         Ok(text.map(str::to_owned))
     }
@@ -84,8 +90,8 @@ impl ProjectFile {
         self.document.values.get("theme").and_then(|theme| theme.get(key)?.as_object()).into_iter().flatten()
     }
 
-    fn theme_error(&self, key: &str, why: &dyn Display) -> ProjectError {
+    fn theme_error(&self, key: &str, why: Diagnostic) -> ProjectError {
         let name = format!("theme.{key}");
-        self.error(self.document.line(&name), Cause::Value(format!("`{name}`: {why}")))
+        self.error(self.document.line(&name), Cause::of_value(why.with_context(format!("`{name}`"))))
     }
 }

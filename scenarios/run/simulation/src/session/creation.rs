@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use diagnostics::Diagnostic;
 use inputs::files::{Folder, UserFiles};
 use serde_json::Value;
 use wavetank_engine::World;
@@ -37,7 +38,16 @@ pub enum StartError {
     Interrupted,
     /// The description or the manifests are wrong, or the cluster does not become ready.
     #[error("{0}")]
-    Failed(String),
+    Failed(Diagnostic),
+}
+
+impl StartError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            StartError::Interrupted => Diagnostic::new(self),
+            StartError::Failed(why) => why.clone(),
+        }
+    }
 }
 
 /// Lets time pass before the script begins, when nothing observes the cluster.
@@ -77,7 +87,7 @@ impl CommonStart {
         context.folder.hide_secrets_of(from.iter().filter_map(Value::as_str));
         let (mut setup, mut manifests, uncovered) = crate::spec::cluster(spec, &context).map_err(StartError::Failed)?;
         let eviction_order = spec.as_object().map(crate::spec::drain::eviction_order).transpose();
-        let eviction_order = eviction_order.map_err(StartError::Failed)?.unwrap_or_default();
+        let eviction_order = eviction_order.map_err(|why| StartError::Failed(why.into()))?.unwrap_or_default();
 
         let seed = setup.seed.0;
         let is_derived = spec["derive"] == true;
@@ -129,7 +139,7 @@ impl Session {
 
     /// Starts a cluster and waits until it is idle. The error is shown to the user.
     pub fn create_with(files: &UserFiles, spec: &Value, overrides: &Overrides) -> Result<Session, String> {
-        Session::create_unless(files, spec, overrides, &Interrupt::default())
+        Session::create_unless(files, spec, overrides, &Interrupt::default()).map_err(|error| error.to_string())
     }
 
     /// The same for a run that a signal may end, also during the start: see [`Session::set_interrupt`].
@@ -139,15 +149,15 @@ impl Session {
         spec: &Value,
         overrides: &Overrides,
         interrupt: &Interrupt,
-    ) -> Result<Session, String> {
+    ) -> Result<Session, Diagnostic> {
         if let Some(mut session) = Start::session(spec, overrides)? {
             session.set_interrupt(interrupt.clone());
             return Ok(session);
         }
 
-        let start = CommonStart::new(files, spec, overrides, interrupt).map_err(|error| error.to_string())?;
+        let start = CommonStart::new(files, spec, overrides, interrupt).map_err(|error| error.diagnostic())?;
         let seed = start.seed;
-        let mut session = start.finish(seed).map_err(|error| error.to_string())?;
+        let mut session = start.finish(seed).map_err(|error| error.diagnostic())?;
         session.recorder = overrides.record_states.then(|| Box::new(Recorder::new(&session.world)));
         session.states = overrides.for_page.then(|| Box::new(States::new(&session.world, session.zero)));
         Ok(session)
@@ -169,7 +179,7 @@ impl Session {
         let mut names: Vec<&str> = setup.nodes.iter().map(|node| &*node.name).collect();
         names.sort_unstable();
         if let Some(twice) = names.windows(2).find(|pair| pair[0] == pair[1]) {
-            return Err(StartError::Failed(format!("two nodes have the name `{}`", twice[0])));
+            return Err(StartError::Failed(Diagnostic::new(format!("two nodes have the name `{}`", twice[0]))));
         }
         let load = saved_cluster::demands(&setup.objects);
         let metrics = saved_cluster::custom_metrics(&setup.objects);
@@ -186,7 +196,7 @@ impl Session {
             now = now + Duration::from_millis(500);
             if now.since(Instant::START) > READY_TIMEOUT {
                 let why = format!("only {} of {nodes} nodes became ready within 10 minutes", ready::nodes(&world));
-                return Err(StartError::Failed(why));
+                return Err(StartError::Failed(why.into()));
             }
             run_until(&mut world, now, &mut watchdog)?;
         }
@@ -196,7 +206,8 @@ impl Session {
             while !ready::installed(&world) {
                 now = now + Duration::from_secs(1);
                 if now.since(Instant::START) > READY_TIMEOUT {
-                    return Err(StartError::Failed("not all system pods became ready within 10 minutes".to_owned()));
+                    let why = Diagnostic::new("not all system pods became ready within 10 minutes");
+                    return Err(StartError::Failed(why));
                 }
                 run_until(&mut world, now, &mut watchdog)?;
             }

@@ -8,8 +8,8 @@ use wavetank_engine::assumption::object_name;
 use wavetank_engine::objects::{Key, Kind, Name};
 use wavetank_engine::protocol::custom_metrics::{CustomMetrics, Described, Query, Series};
 
-use super::Session;
 use super::effects::{self, Request};
+use super::{Actions, Session};
 use crate::spec::metric::MetricSpec;
 use crate::target::Target;
 use crate::{hints, kinds};
@@ -24,39 +24,11 @@ impl Session {
         self.world.serves_metrics() || self.world.objects(Kind::Deployment).iter().any(|object| is(&object.key()))
     }
 
-    /// Sets a series of an external metric, or with a `target` of a custom metric. Returns which autoscalers read it,
-    /// in words.
-    ///
-    /// # Errors
-    /// When there is no such object.
-    pub fn set_metric(&mut self, target: Option<&str>, metric: MetricSpec) -> Result<String, String> {
-        let (namespace, object) = match target {
-            Some(target) => {
-                let (namespace, object) = self.described(target, metric.namespace.as_deref())?;
-                (Some(namespace), Some(object))
-            }
-            None => (metric.namespace.as_deref().map(Name::from), None),
-        };
-        let series =
-            Series { metric: metric.name, namespace, object, labels: metric.labels, curve: metric.amount.curve };
-        self.world.set_custom_metric(&series);
-        let (readers, hint) = self.readers(series.clone());
-        if readers.is_empty() {
-            effects::note(self, Request::Metric(Box::new(series)));
-        }
-        Ok(match (readers.len(), hint) {
-            (0, None) => "no autoscaler reads it so far".to_owned(),
-            (0, Some(hint)) => format!("no autoscaler reads it so far: {hint}"),
-            (1..=MAX_NAMED, _) => format!("read by {}", readers.join(", ")),
-            (many, _) => format!("read by {many} autoscalers"),
-        })
-    }
-
     /// The object that a target names, with the namespace of the autoscalers that can read its metrics.
-    fn described(&self, target: &str, namespace: Option<&str>) -> Result<(Name, Described), String> {
+    fn described(&self, target: &str, namespace: Option<&str>) -> Result<(Name, Described), Diagnostic> {
         let named = Target::parse(target).and_then(|named| named.in_namespace(namespace)?.single());
-        let named = named.map_err(|error| error.to_string())?;
-        let (resource, name) = named.require_kind_and_name().map_err(|error| error.to_string())?;
+        let named = named.map_err(|error| error.diagnostic())?;
+        let (resource, name) = named.require_kind_and_name()?;
         let kind = kinds::kind_of(resource, &self.custom_kinds())?;
         self.check_exists(resource, kind, &Key::new(if kind.namespaced() { named.namespace() } else { "" }, name))?;
         let namespace = if kind == Kind::Namespace { name } else { named.namespace() };
@@ -84,6 +56,31 @@ impl Session {
             return (readers, Some("check that its type, namespace and labels match the autoscaler's".into()));
         }
         (readers, hints::did_you_mean(&name, names.iter().map(String::as_str)))
+    }
+}
+
+impl Actions<'_> {
+    pub fn set_metric(&mut self, target: Option<&str>, metric: MetricSpec) -> Result<String, Diagnostic> {
+        let (namespace, object) = match target {
+            Some(target) => {
+                let (namespace, object) = self.session.described(target, metric.namespace.as_deref())?;
+                (Some(namespace), Some(object))
+            }
+            None => (metric.namespace.as_deref().map(Name::from), None),
+        };
+        let series =
+            Series { metric: metric.name, namespace, object, labels: metric.labels, curve: metric.amount.curve };
+        self.session.world.set_custom_metric(&series);
+        let (readers, hint) = self.session.readers(series.clone());
+        if readers.is_empty() {
+            effects::note(self.session, Request::Metric(Box::new(series)));
+        }
+        Ok(match (readers.len(), hint) {
+            (0, None) => "no autoscaler reads it so far".to_owned(),
+            (0, Some(hint)) => format!("no autoscaler reads it so far: {hint}"),
+            (1..=MAX_NAMED, _) => format!("read by {}", readers.join(", ")),
+            (many, _) => format!("read by {many} autoscalers"),
+        })
     }
 }
 

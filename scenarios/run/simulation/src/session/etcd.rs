@@ -1,5 +1,6 @@
 //! etcd's administration: etcdctl and etcdutl, the virtual machine they run on, starting and stopping members, metrics.
 
+use diagnostics::Diagnostic;
 use etcdctl::{FileCall, Tool};
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
@@ -10,7 +11,7 @@ use super::etcdctl::Etcdctl;
 use super::faults::DOWN;
 use super::machine::{self, Machine};
 use super::process::{Program, Wake};
-use super::{ProcessId, Session, unix};
+use super::{Actions, ProcessId, Session, unix};
 
 /// How a member's process is stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,14 +71,6 @@ impl Session {
             Signal::Kill => EtcdEvent::Killed,
         };
         self.world.etcd_event(member, event);
-    }
-
-    /// Starts a member on the data directory `dir` and returns its number. The error is shown to the user.
-    pub fn start_etcd(&mut self, dir: &str) -> Result<u8, String> {
-        let number = self.machine.install(dir, &mut self.world)?;
-        self.world.etcd_event(number, EtcdEvent::Started);
-        self.world.fault_ended(&format!("etcd-{number}{DOWN}"));
-        Ok(number)
     }
 
     /// Starts a member that `member add` has announced, on an empty data directory `NAME.etcd`, and returns its number.
@@ -145,6 +138,15 @@ impl Session {
             etcdctl.file_done(result);
             self.timers.insert((at, process, running.wake));
         }
+    }
+}
+
+impl Actions<'_> {
+    pub fn start_etcd(&mut self, dir: &str) -> Result<u8, Diagnostic> {
+        let number = self.session.machine.install(dir, &mut self.session.world)?;
+        self.session.world.etcd_event(number, EtcdEvent::Started);
+        self.session.world.fault_ended(&format!("etcd-{number}{DOWN}"));
+        Ok(number)
     }
 }
 

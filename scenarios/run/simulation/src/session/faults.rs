@@ -6,17 +6,18 @@
 
 use std::collections::BTreeSet;
 
+use diagnostics::Diagnostic;
 use wavetank_engine::faults::{DropWhen, Fault, FaultId};
 use wavetank_engine::kernel::{Duration, Endpoint, Trouble};
 use wavetank_engine::process::Process;
 use wavetank_engine::setup::NodeSpec;
 use wavetank_reports::account::{self, FaultKind};
 
-use super::Session;
 use super::effects::{self, Request};
 use super::endings::Part;
 use super::observer::faults::{FaultRegister, description, target_at, targets_by_kind};
-use super::places::{ETCD, NODE};
+use super::places::{ETCD, NODE, find_endpoints};
+use super::{Actions, Session};
 use crate::duration::text as time;
 use crate::spec::etcd::DiskSpeed;
 
@@ -118,126 +119,13 @@ impl Session {
         }
     }
 
-    /// Adds a node to the running cluster; `value` is an entry of the cluster's `nodes`.
-    pub fn add_node(&mut self, value: &serde_json::Value) -> Result<String, String> {
-        let setup = self.world().setup();
-        let (count, planes) = (setup.nodes.len(), setup.control_planes());
-        let mut plain = NodeSpec::plain(count);
-        if let Some(like) = setup.like {
-            plain.name = like.worker(count as u32 - planes, planes);
-        }
-        let (mut value, mut static_pods) = (value.clone(), Vec::new());
-        if let Some(like) = value.as_object_mut().and_then(|map| map.remove("like")) {
-            let known = setup.nodes.iter().find(|node| like.as_str() == Some(&node.name));
-            let known = known.ok_or_else(|| format!("`like` names the node {like}, which does not exist"))?;
-            plain = crate::spec::like::another(known, plain.name, setup);
-            static_pods = crate::spec::like::static_pods(known, setup);
-        }
-        let spec = crate::spec::node(plain, &value)?;
-        let name = spec.name.clone();
-        let number = self.world.add_node(spec).ok_or_else(|| format!("there is already a node `{name}`"))?;
-        for (file, pod) in static_pods {
-            self.world.set_static_pod(number, &file, Some(&pod));
-        }
-        Ok(format!("{name} joins the cluster"))
-    }
-
-    /// Stops a process, or each of a group, until [`Session::restart`]; `gently` is SIGTERM, else SIGKILL. A whole node
-    /// (`node/worker-2`, `zone/a`) loses its power, and its containers with it.
-    pub fn crash(&mut self, name: &str, gently: bool) -> Result<String, String> {
-        if self.names_pods(name) {
-            return if gently { self.terminate_pods(name) } else { self.crash_pods(name) }
-                .map_err(|error| error.to_string());
-        }
-        if let Some(nodes) = self.machines(name) {
-            return self.lose_power(name, nodes?, gently);
-        }
-        let processes = self.processes_of(name)?;
-        if !self.scoped() && !processes.iter().any(|process| self.world.is_running(*process)) {
-            return Err(format!("`{name}` is not running\nstart it with restart(\"{name}\")"));
-        }
-        let subject = self.name_of_stopped(&processes, name);
-        let parts = processes.into_iter().map(|process| Fault::Down { process, gently }).collect();
-        self.begin_fault_of(&[&subject], &format!("{subject}{DOWN}"), parts);
-        Ok(format!("{name} {}", if gently { "is terminated (SIGTERM)" } else { "is killed (SIGKILL)" }))
-    }
-
-    fn lose_power(&mut self, name: &str, nodes: Vec<u32>, gently: bool) -> Result<String, String> {
+    fn lose_power(&mut self, name: &str, nodes: Vec<u32>, gently: bool) -> Result<String, Diagnostic> {
         if gently {
-            let texts: Result<Vec<String>, String> = nodes.iter().map(|node| self.shut_down_node(*node)).collect();
+            let texts: Result<Vec<String>, Diagnostic> = nodes.iter().map(|node| self.shut_down_node(*node)).collect();
             return Ok(texts?.join("\n"));
         }
         self.begin_fault_of(&[name], &format!("{name}{DOWN}"), nodes.into_iter().map(Fault::NoPower).collect());
         Ok(format!("{name} loses power"))
-    }
-
-    /// Starts a process or a group again and puts it back under supervision. Whole nodes (`node/worker-2`) boot.
-    pub fn restart(&mut self, name: &str) -> Result<String, String> {
-        if self.names_pods(name) {
-            return self.revive_pods(name, true).map_err(|error| error.to_string());
-        }
-        let processes = self.processes_of(name.strip_prefix(NODE).unwrap_or(name))?;
-        let supervised = self.world.setup().supervised;
-        let machines = self.machines(name).transpose()?.unwrap_or_default();
-        // A node that is shutting down boots after it is off. A process on it starts now and stops with the node.
-        let later: Vec<u32> = machines.into_iter().filter(|node| self.world.boot_after_shutdown(*node)).collect();
-        let waits = |process: &Process| later.iter().any(|node| *process == Process::Kubelet(*node));
-        let mut started = false;
-        for process in processes.iter().filter(|process| !waits(process)) {
-            if self.world.start(*process) {
-                started = true;
-                self.world.supervise(*process, supervised);
-            }
-        }
-        if !started && later.is_empty() {
-            return Err(format!("`{name}` is already running"));
-        }
-        let going_off: Vec<u32> = self.world.going_off().collect();
-        self.world.mended(|part| {
-            let goes_on = matches!(part, Fault::ShutDown(node) if going_off.contains(node) && !later.contains(node));
-            !goes_on && processes.iter().any(|process| part.keeps_down(*process))
-        });
-        Ok(match (started, later.is_empty()) {
-            (true, true) => format!("{name} is started"),
-            (false, _) => format!("{name} boots as soon as it has shut down"),
-            (true, false) => format!("{name} is started; machines that are shutting down boot as soon as they are off"),
-        })
-    }
-
-    /// Hangs a process, or each of a group: it handles no events until [`Session::resume`].
-    pub fn hang(&mut self, name: &str) -> Result<String, String> {
-        if self.names_pods(name) {
-            return self.hang_pods(name).map_err(|error| error.to_string());
-        }
-        let processes = self.processes_of(name)?;
-        let can = |process: &Process| self.world.is_running(*process) && !self.world.is_hanging(*process);
-        if !self.scoped() && !processes.iter().any(can) {
-            return Err(match processes.iter().any(|process| self.world.is_running(*process)) {
-                true => format!("`{name}` already hangs\nlet it continue with resume(\"{name}\")"),
-                false => format!("`{name}` is not running\nstart it with restart(\"{name}\")"),
-            });
-        }
-        let target = kubelets(name);
-        let subject = if name.starts_with(NODE) { &target } else { name };
-        self.begin_fault_of(&[subject], &format!("{target}{HANGS}"), processes.into_iter().map(Fault::Hangs).collect());
-        Ok(format!("{target} hangs (SIGSTOP)"))
-    }
-
-    /// Ends the hang of a process, or of each of a group.
-    pub fn resume(&mut self, name: &str) -> Result<String, String> {
-        if self.names_pods(name) {
-            return self.revive_pods(name, false).map_err(|error| error.to_string());
-        }
-        let processes = self.processes_of(name)?;
-        let mut resumed = false;
-        for process in &processes {
-            resumed |= self.world.resume(*process);
-        }
-        if !resumed {
-            return Err(format!("`{name}` does not hang"));
-        }
-        self.world.mended(|part| matches!(part, Fault::Hangs(process) if processes.contains(process)));
-        Ok(format!("{} continues (SIGCONT)", kubelets(name)))
     }
 
     /// What a fault calls stopped processes. For a kubelet it is the process name, whichever alias the script used.
@@ -246,48 +134,6 @@ impl Session {
             [process @ Process::Kubelet(_)] => process.name(self.world.setup()).to_string(),
             _ => name.to_owned(),
         }
-    }
-
-    /// Cuts every link from one of `from` to one of `to`; with `both`, the opposite direction as well.
-    pub fn cut(&mut self, from: &[&str], to: &[&str], both: bool) -> Result<String, String> {
-        if let Some(begun) = self.disturb_pods(from, to, None) {
-            return begun.map_err(|error| error.to_string());
-        }
-        let pairs = self.pairs(from, to)?;
-        let names = [from, to].concat();
-        let (from, to) = (listed(from), listed(to));
-        let name = match both {
-            true => format!("{from} cut off from {to}"),
-            false => format!("{from} cannot send to {to}"),
-        };
-        let directions = |(a, b)| [Some(Fault::Cut { from: a, to: b }), both.then_some(Fault::Cut { from: b, to: a })];
-        let senders: BTreeSet<Endpoint> = pairs.iter().map(|(sender, _)| *sender).collect();
-        let parts: Vec<Fault> = pairs.into_iter().flat_map(directions).flatten().collect();
-
-        let mut fault = description(&name, &names, &parts, self.world.setup());
-        fault.cut_off.extend(senders.into_iter().filter_map(|sender| target_at(sender, self.world.setup())));
-        self.begin_described(fault, parts);
-        Ok(if both { format!("network partition: {name}") } else { name })
-    }
-
-    /// Makes every link between one of `a` and one of `b` lossy or slow, in both directions.
-    pub fn trouble(&mut self, a: &[&str], b: &[&str], trouble: Trouble, what: &str) -> Result<String, String> {
-        if let Some(begun) = self.disturb_pods(a, b, Some((trouble, what))) {
-            return begun.map_err(|error| error.to_string());
-        }
-        let pairs = self.pairs(a, b)?;
-        let name = format!("{what} between {} and {}", a.join(", "), b.join(", "));
-        if !self.scoped() {
-            // A plain call replaces all earlier faults of plain calls on the same links.
-            let links = |part: &Fault| {
-                let Fault::Link { from, to, .. } = part else { return false };
-                pairs.contains(&(*from, *to)) || pairs.contains(&(*to, *from))
-            };
-            self.replace(links);
-        }
-        let directions = |(a, b)| [Fault::Link { from: a, to: b, trouble }, Fault::Link { from: b, to: a, trouble }];
-        self.begin_fault_of(&[a, b].concat(), &name, pairs.iter().copied().flat_map(directions).collect());
-        Ok(name)
     }
 
     /// Ends all link, disk, CPU and clock faults.
@@ -300,124 +146,23 @@ impl Session {
         }
     }
 
-    /// Changes the speed of an etcd member's disk.
-    pub fn disk(&mut self, name: &str, speed: DiskSpeed) -> Result<String, String> {
-        if name == ETCD {
-            // Each member has a fault of its own, which a later call for that member replaces.
-            let lines = (0..self.world.etcd().len()).map(|member| self.disk(&format!("{ETCD}-{member}"), speed));
-            return Ok(lines.collect::<Result<Vec<_>, _>>()?.join("\n"));
-        }
-        let member = self.member(name, "have a disk")?;
-        self.replace(|part| matches!(part, Fault::Disk { member: other, .. } if *other == member));
-        let (slower, narrower) = self.factors(speed);
-        let fsync = speed.fsync.map(|fsync| format!("fsync {}", time(fsync.as_nanos())));
-        let bandwidth = speed.bandwidth.map(|bytes| format!("{} MB/s", bytes / 1_000_000));
-        let what: Vec<String> = fsync.into_iter().chain(bandwidth).collect();
-        let what = what.join(", ");
-        let part = Fault::Disk { member, slower, narrower };
-        if slower <= 1.0 && narrower <= 1.0 {
-            let what = if what.is_empty() { "as in the profile".to_owned() } else { what };
-            self.begin_fault("", vec![part]);
-            return Ok(format!("disk of {name}: {what}"));
-        }
-        let fault = format!("slow disk of {name} ({what})");
-        self.begin_fault_of(&[name], &fault, vec![part]);
-        Ok(fault)
-    }
-
-    /// Fills the disk of an etcd member, or of each of a group.
-    pub fn full_disk(&mut self, name: &str) -> Result<String, String> {
-        let members: Vec<u8> = match self.endpoints(name)?.into_iter().map(etcd_member).collect() {
-            Some(members) => members,
-            None => vec![self.member(name, "have a disk")?],
-        };
-        let fault = format!("full disk of {name}");
-        self.begin_fault_of(&[name], &fault, members.into_iter().map(Fault::FullDisk).collect());
-        Ok(fault)
-    }
-
-    /// Makes all work of a process, or of each of a group, take `factor` times as long; 1 restores the profile.
-    pub fn slow_cpu(&mut self, name: &str, factor: f64) -> Result<String, String> {
-        let processes = self.processes_of(name)?;
-        self.replace(|part| matches!(part, Fault::Cpu { process, .. } if processes.contains(process)));
-        let hundredths = (factor * 100.0).round() as u64;
-        let parts = processes.iter().map(|process| Fault::Cpu { process: *process, hundredths }).collect();
-        if factor <= 1.0 {
-            self.begin_fault("", parts);
-            return Ok(format!("CPU of {name}: as in the profile"));
-        }
-        let fault = format!("slow CPU of {name} (×{factor})");
-        self.begin_fault_of(&[name], &fault, parts);
-        Ok(fault)
-    }
-
-    /// Offsets the clock of a process, or of each of a group; 0 corrects it. [ns]
-    pub fn clock_skew(&mut self, name: &str, by: i64) -> Result<String, String> {
-        let processes = self.processes_of(name)?;
-        if processes.iter().any(|process| matches!(process, Process::Etcd(_))) {
-            return Err("etcd does not use the wall clock: its leases and elections measure elapsed time\n\
-                        clock_skew works on kube-apiserver, kube-controller-manager, kube-scheduler and nodes"
-                .to_owned());
-        }
-        self.replace(|part| matches!(part, Fault::Clock { process, .. } if processes.contains(process)));
-        let parts = processes.iter().map(|process| Fault::Clock { process: *process, by }).collect();
-        if by == 0 {
-            self.begin_fault("", parts);
-            return Ok(format!("clock of {name}: correct"));
-        }
-        let sign = if by < 0 { "-" } else { "+" };
-        let fault = format!("clock of {name} {sign}{}", time(by.unsigned_abs()));
-        self.begin_fault_of(&[name], &fault, parts);
-        Ok(fault)
-    }
-
-    /// Delays the watch events of a client.
-    pub fn watch_delay(&mut self, name: &str, by: Duration) -> Result<String, String> {
-        let clients = self.watching(name)?;
-        self.replace(|part| matches!(part, Fault::WatchDelay { client, .. } if clients.contains(client)));
-        if by == Duration::ZERO {
-            return Ok(format!("watches of {name}: no delay"));
-        }
-        let fault = format!("watches of {name} delayed (+{})", time(by.as_nanos()));
-        self.begin_fault_of(
-            &[name],
-            &fault,
-            clients.into_iter().map(|client| Fault::WatchDelay { client, by }).collect(),
-        );
-        Ok(fault)
-    }
-
-    /// Interrupts the watches of a client repeatedly.
-    pub fn watch_drop(&mut self, name: &str, when: DropWhen, expired: bool) -> Result<String, String> {
-        let clients = self.watching(name)?;
-        self.replace(|part| matches!(part, Fault::WatchDrop { client, .. } if clients.contains(client)));
-        let often = match when {
-            DropWhen::Every(every) => format!("every {}", time(every.as_nanos())),
-            DropWhen::Share(share) => format!("{} % of deliveries", (share * 1e6).round() / 1e4),
-        };
-        let how = if expired { "expire" } else { "break" };
-        let fault = format!("watches of {name} {how} ({often})");
-        let part = |client| Fault::WatchDrop { client, when, expired };
-        self.begin_fault_of(&[name], &fault, clients.into_iter().map(part).collect());
-        Ok(fault)
-    }
-
     /// The API server's clients that have watches.
-    fn watching(&self, name: &str) -> Result<Vec<Endpoint>, String> {
-        let clients = self.endpoints(name)?;
+    fn watching(&self, name: &str) -> Result<Vec<Endpoint>, Diagnostic> {
+        let clients = find_endpoints(self, name)?;
         match clients.iter().any(|client| matches!(client, Endpoint::Etcd(_) | Endpoint::ApiServer(_))) {
-            true => Err(format!(
-                "`{name}` does not watch the API server\nuse kube-scheduler, kube-controller-manager or a node"
-            )),
+            true => Err(Diagnostic::new(format!("`{name}` does not watch the API server"))
+                .with_plain_hint("use kube-scheduler, kube-controller-manager or a node")),
             false => Ok(clients),
         }
     }
 
-    fn member(&self, name: &str, what: &str) -> Result<u8, String> {
+    fn member(&self, name: &str, what: &str) -> Result<u8, Diagnostic> {
         let members = self.world().etcd().len();
-        self.etcd_number(name).ok_or_else(|| match self.endpoints(name) {
-            Ok(_) => format!("only members of etcd {what}: etcd-0 to etcd-{}", members.saturating_sub(1)),
-            Err(text) => text,
+        self.etcd_number(name).ok_or_else(|| match find_endpoints(self, name) {
+            Ok(_) => {
+                Diagnostic::new(format!("only members of etcd {what}: etcd-0 to etcd-{}", members.saturating_sub(1)))
+            }
+            Err(error) => error,
         })
     }
 
@@ -443,24 +188,282 @@ impl Session {
     }
 
     /// All pairs of one of `from` and one of `to`, without pairs of a process with itself.
-    fn pairs(&self, from: &[&str], to: &[&str]) -> Result<Vec<(Endpoint, Endpoint)>, String> {
+    fn pairs(&self, from: &[&str], to: &[&str]) -> Result<Vec<(Endpoint, Endpoint)>, Diagnostic> {
         let mut pairs = Vec::new();
         for a in from {
-            let these = self.with_proxies(a, self.endpoints(a)?);
+            let these = self.with_proxies(a, find_endpoints(self, a)?);
             for b in to {
-                let those = self.with_proxies(b, self.endpoints(b)?);
+                let those = self.with_proxies(b, find_endpoints(self, b)?);
                 let all = these.iter().flat_map(|a| those.iter().map(|b| (*a, *b)));
                 let before = pairs.len();
                 pairs.extend(all.filter(|(a, b)| a != b));
                 if pairs.len() == before {
                     return Err(match a == b {
-                        true => format!("`{a}` has no link to itself"),
-                        false => format!("`{a}` and `{b}` are the same: there is no link between them"),
+                        true => Diagnostic::new(format!("`{a}` has no link to itself")),
+                        false => {
+                            Diagnostic::new(format!("`{a}` and `{b}` are the same: there is no link between them"))
+                        }
                     });
                 }
             }
         }
         Ok(pairs)
+    }
+}
+
+impl Actions<'_> {
+    pub fn add_node(&mut self, value: &serde_json::Value) -> Result<String, Diagnostic> {
+        let setup = self.session.world().setup();
+        let (count, planes) = (setup.nodes.len(), setup.control_planes());
+        let mut plain = NodeSpec::plain(count);
+        if let Some(like) = setup.like {
+            plain.name = like.worker(count as u32 - planes, planes);
+        }
+        let (mut value, mut static_pods) = (value.clone(), Vec::new());
+        if let Some(like) = value.as_object_mut().and_then(|map| map.remove("like")) {
+            let known = setup.nodes.iter().find(|node| like.as_str() == Some(&node.name));
+            let known = known.ok_or_else(|| format!("`like` names the node {like}, which does not exist"))?;
+            plain = crate::spec::like::another(known, plain.name, setup);
+            static_pods = crate::spec::like::static_pods(known, setup);
+        }
+        let spec = crate::spec::read_node(plain, &value)?;
+        let name = spec.name.clone();
+        let number = self.session.world.add_node(spec).ok_or_else(|| format!("there is already a node `{name}`"))?;
+        for (file, pod) in static_pods {
+            self.session.world.set_static_pod(number, &file, Some(&pod));
+        }
+        Ok(format!("{name} joins the cluster"))
+    }
+
+    pub fn crash(&mut self, name: &str, gently: bool) -> Result<String, Diagnostic> {
+        if self.session.names_pods(name) {
+            return if gently { self.session.terminate_pods(name) } else { self.session.crash_pods(name) }
+                .map_err(|error| error.diagnostic());
+        }
+        if let Some(nodes) = self.session.machines(name) {
+            return self.session.lose_power(name, nodes?, gently);
+        }
+        let processes = self.session.processes_of(name)?;
+        if !self.session.scoped() && !processes.iter().any(|process| self.session.world.is_running(*process)) {
+            return Err(Diagnostic::new(format!("`{name}` is not running"))
+                .with_plain_hint(format!("start it with restart(\"{name}\")")));
+        }
+        let subject = self.session.name_of_stopped(&processes, name);
+        let parts = processes.into_iter().map(|process| Fault::Down { process, gently }).collect();
+        self.session.begin_fault_of(&[&subject], &format!("{subject}{DOWN}"), parts);
+        Ok(format!("{name} {}", if gently { "is terminated (SIGTERM)" } else { "is killed (SIGKILL)" }))
+    }
+
+    pub fn restart(&mut self, name: &str) -> Result<String, Diagnostic> {
+        if self.session.names_pods(name) {
+            return self.session.revive_pods(name, true).map_err(|error| error.diagnostic());
+        }
+        let processes = self.session.processes_of(name.strip_prefix(NODE).unwrap_or(name))?;
+        let supervised = self.session.world.setup().supervised;
+        let machines = self.session.machines(name).transpose()?.unwrap_or_default();
+        // A node that is shutting down boots after it is off. A process on it starts now and stops with the node.
+        let later: Vec<u32> =
+            machines.into_iter().filter(|node| self.session.world.boot_after_shutdown(*node)).collect();
+        let waits = |process: &Process| later.iter().any(|node| *process == Process::Kubelet(*node));
+        let mut started = false;
+        for process in processes.iter().filter(|process| !waits(process)) {
+            if self.session.world.start(*process) {
+                started = true;
+                self.session.world.supervise(*process, supervised);
+            }
+        }
+        if !started && later.is_empty() {
+            return Err(format!("`{name}` is already running").into());
+        }
+        let going_off: Vec<u32> = self.session.world.going_off().collect();
+        self.session.world.mended(|part| {
+            let goes_on = matches!(part, Fault::ShutDown(node) if going_off.contains(node) && !later.contains(node));
+            !goes_on && processes.iter().any(|process| part.keeps_down(*process))
+        });
+        Ok(match (started, later.is_empty()) {
+            (true, true) => format!("{name} is started"),
+            (false, _) => format!("{name} boots as soon as it has shut down"),
+            (true, false) => format!("{name} is started; machines that are shutting down boot as soon as they are off"),
+        })
+    }
+
+    pub fn hang(&mut self, name: &str) -> Result<String, Diagnostic> {
+        if self.session.names_pods(name) {
+            return self.session.hang_pods(name).map_err(|error| error.diagnostic());
+        }
+        let processes = self.session.processes_of(name)?;
+        let can =
+            |process: &Process| self.session.world.is_running(*process) && !self.session.world.is_hanging(*process);
+        if !self.session.scoped() && !processes.iter().any(can) {
+            return Err(match processes.iter().any(|process| self.session.world.is_running(*process)) {
+                true => Diagnostic::new(format!("`{name}` already hangs"))
+                    .with_plain_hint(format!("let it continue with resume(\"{name}\")")),
+                false => Diagnostic::new(format!("`{name}` is not running"))
+                    .with_plain_hint(format!("start it with restart(\"{name}\")")),
+            });
+        }
+        let target = kubelets(name);
+        let subject = if name.starts_with(NODE) { &target } else { name };
+        self.session.begin_fault_of(
+            &[subject],
+            &format!("{target}{HANGS}"),
+            processes.into_iter().map(Fault::Hangs).collect(),
+        );
+        Ok(format!("{target} hangs (SIGSTOP)"))
+    }
+
+    pub fn resume(&mut self, name: &str) -> Result<String, Diagnostic> {
+        if self.session.names_pods(name) {
+            return self.session.revive_pods(name, false).map_err(|error| error.diagnostic());
+        }
+        let processes = self.session.processes_of(name)?;
+        let mut resumed = false;
+        for process in &processes {
+            resumed |= self.session.world.resume(*process);
+        }
+        if !resumed {
+            return Err(format!("`{name}` does not hang").into());
+        }
+        self.session.world.mended(|part| matches!(part, Fault::Hangs(process) if processes.contains(process)));
+        Ok(format!("{} continues (SIGCONT)", kubelets(name)))
+    }
+
+    pub fn cut(&mut self, from: &[&str], to: &[&str], both: bool) -> Result<String, Diagnostic> {
+        if let Some(begun) = self.session.disturb_pods(from, to, None) {
+            return begun.map_err(|error| error.diagnostic());
+        }
+        let pairs = self.session.pairs(from, to)?;
+        let names = [from, to].concat();
+        let (from, to) = (listed(from), listed(to));
+        let name = match both {
+            true => format!("{from} cut off from {to}"),
+            false => format!("{from} cannot send to {to}"),
+        };
+        let directions = |(a, b)| [Some(Fault::Cut { from: a, to: b }), both.then_some(Fault::Cut { from: b, to: a })];
+        let senders: BTreeSet<Endpoint> = pairs.iter().map(|(sender, _)| *sender).collect();
+        let parts: Vec<Fault> = pairs.into_iter().flat_map(directions).flatten().collect();
+
+        let mut fault = description(&name, &names, &parts, self.session.world.setup());
+        fault.cut_off.extend(senders.into_iter().filter_map(|sender| target_at(sender, self.session.world.setup())));
+        self.session.begin_described(fault, parts);
+        Ok(if both { format!("network partition: {name}") } else { name })
+    }
+
+    pub fn trouble(&mut self, a: &[&str], b: &[&str], trouble: Trouble, what: &str) -> Result<String, Diagnostic> {
+        if let Some(begun) = self.session.disturb_pods(a, b, Some((trouble, what))) {
+            return begun.map_err(|error| error.diagnostic());
+        }
+        let pairs = self.session.pairs(a, b)?;
+        let name = format!("{what} between {} and {}", a.join(", "), b.join(", "));
+        if !self.session.scoped() {
+            // A plain call replaces all earlier faults of plain calls on the same links.
+            let links = |part: &Fault| {
+                let Fault::Link { from, to, .. } = part else { return false };
+                pairs.contains(&(*from, *to)) || pairs.contains(&(*to, *from))
+            };
+            self.session.replace(links);
+        }
+        let directions = |(a, b)| [Fault::Link { from: a, to: b, trouble }, Fault::Link { from: b, to: a, trouble }];
+        self.session.begin_fault_of(&[a, b].concat(), &name, pairs.iter().copied().flat_map(directions).collect());
+        Ok(name)
+    }
+
+    pub fn disk(&mut self, name: &str, speed: DiskSpeed) -> Result<String, Diagnostic> {
+        if name == ETCD {
+            // Each member has a fault of its own, which a later call for that member replaces.
+            let lines =
+                (0..self.session.world.etcd().len()).map(|member| self.disk(&format!("{ETCD}-{member}"), speed));
+            return Ok(lines.collect::<Result<Vec<_>, _>>()?.join("\n"));
+        }
+        let member = self.session.member(name, "have a disk")?;
+        self.session.replace(|part| matches!(part, Fault::Disk { member: other, .. } if *other == member));
+        let (slower, narrower) = self.session.factors(speed);
+        let fsync = speed.fsync.map(|fsync| format!("fsync {}", time(fsync.as_nanos())));
+        let bandwidth = speed.bandwidth.map(|bytes| format!("{} MB/s", bytes / 1_000_000));
+        let what: Vec<String> = fsync.into_iter().chain(bandwidth).collect();
+        let what = what.join(", ");
+        let part = Fault::Disk { member, slower, narrower };
+        if slower <= 1.0 && narrower <= 1.0 {
+            let what = if what.is_empty() { "as in the profile".to_owned() } else { what };
+            self.session.begin_fault("", vec![part]);
+            return Ok(format!("disk of {name}: {what}"));
+        }
+        let fault = format!("slow disk of {name} ({what})");
+        self.session.begin_fault_of(&[name], &fault, vec![part]);
+        Ok(fault)
+    }
+
+    pub fn full_disk(&mut self, name: &str) -> Result<String, Diagnostic> {
+        let members: Vec<u8> = match find_endpoints(self.session, name)?.into_iter().map(etcd_member).collect() {
+            Some(members) => members,
+            None => vec![self.session.member(name, "have a disk")?],
+        };
+        let fault = format!("full disk of {name}");
+        self.session.begin_fault_of(&[name], &fault, members.into_iter().map(Fault::FullDisk).collect());
+        Ok(fault)
+    }
+
+    pub fn slow_cpu(&mut self, name: &str, factor: f64) -> Result<String, Diagnostic> {
+        let processes = self.session.processes_of(name)?;
+        self.session.replace(|part| matches!(part, Fault::Cpu { process, .. } if processes.contains(process)));
+        let hundredths = (factor * 100.0).round() as u64;
+        let parts = processes.iter().map(|process| Fault::Cpu { process: *process, hundredths }).collect();
+        if factor <= 1.0 {
+            self.session.begin_fault("", parts);
+            return Ok(format!("CPU of {name}: as in the profile"));
+        }
+        let fault = format!("slow CPU of {name} (×{factor})");
+        self.session.begin_fault_of(&[name], &fault, parts);
+        Ok(fault)
+    }
+
+    pub fn clock_skew(&mut self, name: &str, by: i64) -> Result<String, Diagnostic> {
+        let processes = self.session.processes_of(name)?;
+        if processes.iter().any(|process| matches!(process, Process::Etcd(_))) {
+            return Err(Diagnostic::new(
+                "etcd does not use the wall clock: its leases and elections measure elapsed time",
+            )
+            .with_plain_hint("clock_skew works on kube-apiserver, kube-controller-manager, kube-scheduler and nodes"));
+        }
+        self.session.replace(|part| matches!(part, Fault::Clock { process, .. } if processes.contains(process)));
+        let parts = processes.iter().map(|process| Fault::Clock { process: *process, by }).collect();
+        if by == 0 {
+            self.session.begin_fault("", parts);
+            return Ok(format!("clock of {name}: correct"));
+        }
+        let sign = if by < 0 { "-" } else { "+" };
+        let fault = format!("clock of {name} {sign}{}", time(by.unsigned_abs()));
+        self.session.begin_fault_of(&[name], &fault, parts);
+        Ok(fault)
+    }
+
+    pub fn watch_delay(&mut self, name: &str, by: Duration) -> Result<String, Diagnostic> {
+        let clients = self.session.watching(name)?;
+        self.session.replace(|part| matches!(part, Fault::WatchDelay { client, .. } if clients.contains(client)));
+        if by == Duration::ZERO {
+            return Ok(format!("watches of {name}: no delay"));
+        }
+        let fault = format!("watches of {name} delayed (+{})", time(by.as_nanos()));
+        self.session.begin_fault_of(
+            &[name],
+            &fault,
+            clients.into_iter().map(|client| Fault::WatchDelay { client, by }).collect(),
+        );
+        Ok(fault)
+    }
+
+    pub fn watch_drop(&mut self, name: &str, when: DropWhen, expired: bool) -> Result<String, Diagnostic> {
+        let clients = self.session.watching(name)?;
+        self.session.replace(|part| matches!(part, Fault::WatchDrop { client, .. } if clients.contains(client)));
+        let often = match when {
+            DropWhen::Every(every) => format!("every {}", time(every.as_nanos())),
+            DropWhen::Share(share) => format!("{} % of deliveries", (share * 1e6).round() / 1e4),
+        };
+        let how = if expired { "expire" } else { "break" };
+        let fault = format!("watches of {name} {how} ({often})");
+        let part = |client| Fault::WatchDrop { client, when, expired };
+        self.session.begin_fault_of(&[name], &fault, clients.into_iter().map(part).collect());
+        Ok(fault)
     }
 }
 

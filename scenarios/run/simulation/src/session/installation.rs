@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use diagnostics::{Diagnostic, Hint};
 use import::derive::{Inert, Stage, is_decisive, stage};
 use objects::{Kind, json};
 use serde_json::Value;
@@ -63,7 +64,10 @@ impl Session {
             manifests.iter().partition(|it| stage(it) == Stage::Definitions);
         for items in [first, rest] {
             if let Some((stderr, _)) = self.apply_manifests(&items, "strict")? {
-                return Err(StartError::Failed(format!("the manifests cannot be applied: {stderr}")));
+                // kubectl prints a line for each refusal, and the heading of an error has room for one.
+                let mut lines = stderr.lines();
+                let message = format!("the manifests cannot be applied: {}", lines.next().unwrap_or(""));
+                return Err(StartError::Failed(Diagnostic::new(message).with_hints(lines.map(Hint::without_label))));
             }
         }
 
@@ -157,7 +161,7 @@ impl Session {
                     Some(exit) => break exit,
                     None if self.step() => {}
                     None if self.is_interrupted() => return Err(StartError::Interrupted),
-                    None => return Err(StartError::Failed("the manifests could not be applied".to_owned())),
+                    None => return Err(StartError::Failed(Diagnostic::new("the manifests could not be applied"))),
                 }
             };
             if exit.code != 0 {

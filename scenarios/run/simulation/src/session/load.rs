@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use wavetank_engine::apiserver::request::{Body, Delivery, Reply, Request, Subresource, Verb, WriteOptions};
 use wavetank_engine::assumption::AssumptionKind;
@@ -27,23 +28,24 @@ impl Session {
     /// # Errors
     /// When there is no such object.
     pub fn set_demand(&mut self, target: &str, demand: Demand) -> Result<(), String> {
-        self.put_demand(self.pods_or_controller("demand", target)?, demand);
+        let owner = self.pods_or_controller("demand", target).map_err(|error| error.to_string())?;
+        self.put_demand(owner, demand);
         Ok(())
     }
 
     /// The pod, or the controller of pods, that a target names for a function.
-    pub(super) fn pods_or_controller(&self, function: &str, target: &str) -> Result<(Kind, Key), String> {
-        let named = Target::parse(target).and_then(Target::single).map_err(|error| error.to_string())?;
-        let (resource, name) = named.require_kind_and_name().map_err(|error| error.to_string())?;
+    pub(super) fn pods_or_controller(&self, function: &str, target: &str) -> Result<(Kind, Key), Diagnostic> {
+        let named = Target::parse(target).and_then(Target::single).map_err(|error| error.diagnostic())?;
+        let (resource, name) = named.require_kind_and_name()?;
         let kind = crate::kinds::kind_of(resource, &self.custom_kinds())?;
         let key = Key::new(named.namespace(), name);
         let is_custom = kind.definition().is_some_and(|definition| !definition.built_in());
         if !DEMANDED.contains(&kind) && !is_custom {
             let all: Vec<String> = DEMANDED.iter().map(|kind| kind.name().to_lowercase()).collect();
-            return Err(format!(
+            return Err(Diagnostic::new(format!(
                 "{function} needs pods or their workload, not `{resource}`; use one of: {}",
                 all.join(", ")
-            ));
+            )));
         }
         self.check_exists(resource, kind, &key)?;
         Ok((kind, key))
@@ -55,7 +57,7 @@ impl Session {
     }
 
     /// `resource` is the kind as the script names it.
-    pub(super) fn check_exists(&self, resource: &str, kind: Kind, key: &Key) -> Result<(), String> {
+    pub(super) fn check_exists(&self, resource: &str, kind: Kind, key: &Key) -> Result<(), Diagnostic> {
         let known = self.world.objects(kind);
         if known.iter().any(|object| object.key() == *key) {
             return Ok(());
@@ -64,7 +66,7 @@ impl Session {
         let names = known.iter().filter(|object| object.meta().namespace == *namespace);
         let hint = hints::did_you_mean(name, names.map(|object| &*object.meta().name)).unwrap_or_default();
         let place = if namespace.is_empty() { String::new() } else { format!(" in the namespace `{namespace}`") };
-        Err(format!("there is no {resource} `{name}`{place}\n{hint}"))
+        Err(Diagnostic::new(format!("there is no {resource} `{name}`{place}")).with_plain_hint(hint))
     }
 }
 

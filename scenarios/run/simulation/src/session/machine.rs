@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use diagnostics::Diagnostic;
 use etcdctl::{FileCall, FileError, FileReply, Restore, SnapshotStatus};
 use wavetank_engine::World;
 use wavetank_engine::etcd::{Formation, Image, Member, MemberInfo, RestoreOptions};
@@ -204,18 +205,19 @@ impl Machine {
 
     /// Prepares a member to be started on a data directory and returns its number. The error says why that is not
     /// possible.
-    pub(super) fn install(&mut self, dir: &str, world: &mut World) -> Result<u8, String> {
+    pub(super) fn install(&mut self, dir: &str, world: &mut World) -> Result<u8, Diagnostic> {
         let dir = dir.trim_end_matches('/');
         let known: Vec<&str> = self.directories.keys().map(String::as_str).collect();
         let member = match self.directories.get(dir) {
-            None => return Err(format!("there is no data directory `{dir}`; there are {}", known.join(", "))),
+            None => return Err(format!("there is no data directory `{dir}`; there are {}", known.join(", ")).into()),
             Some(Directory::Of(number)) => return Ok(*number),
             Some(Directory::Apart(member)) => (**member).clone(),
         };
         let number = member.number();
-        let before = world
-            .replace_etcd_member(member)
-            .map_err(|_| format!("member {number} is still running and uses the same addresses\nstop it first: terminate(\"etcd-{number}\")"))?;
+        let before = world.replace_etcd_member(member).map_err(|_| {
+            Diagnostic::new(format!("member {number} is still running and uses the same addresses"))
+                .with_plain_hint(format!("stop it first: terminate(\"etcd-{number}\")"))
+        })?;
         let of_before = self.directories.values_mut().find(|of| matches!(of, Directory::Of(n) if *n == number));
         if let (Some(place), Some(before)) = (of_before, before) {
             *place = Directory::Apart(Box::new(before));

@@ -3,6 +3,7 @@
 //!
 //! A session is a value, like the world in it: a clone is a complete fork, including the running commands.
 
+mod actions;
 mod api_server;
 mod assuming;
 #[doc(hidden)]
@@ -92,6 +93,7 @@ use wavetank_engine::world::Mail;
 use wavetank_reports::account::KnownFaults;
 use wavetank_reports::player::history::History;
 
+pub use self::actions::Actions;
 pub use self::callers::CallId;
 use self::callers::Callers;
 #[doc(hidden)]
@@ -453,7 +455,7 @@ impl Session {
 
     /// The objects stored in etcd, sorted by key.
     pub fn objects(&self, resource: &str) -> Result<Vec<Value>, String> {
-        let kind = kind_of(resource, &self.custom_kinds())?;
+        let kind = kind_of(resource, &self.custom_kinds()).map_err(|error| error.to_string())?;
         Ok(self.world.objects(kind).iter().map(|object| json::to_json(object)).collect())
     }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use diagnostics::Diagnostic;
 use serde_json::Value;
 use wavetank_engine::faults::Fault;
 use wavetank_engine::kernel::{Duration, Endpoint};
@@ -11,8 +12,8 @@ use wavetank_engine::objects::Name;
 use wavetank_engine::process::Process;
 use wavetank_engine::registry::{Registries, Scope, Trouble, full_name};
 
-use super::Session;
-use super::places::NODE;
+use super::places::{NODE, find_endpoint, find_endpoints};
+use super::{Actions, Session};
 
 impl Session {
     /// Begins a fault of all registries, one host, or one image.
@@ -46,53 +47,11 @@ impl Session {
         format!("{} {verb} again", registry(name, &scope))
     }
 
-    /// Reduces what is available of some resources of a node.
-    ///
-    /// # Errors
-    /// When there is no such node.
-    pub fn node_pressure(&mut self, node: &str, left: &BTreeMap<Signal, Amount>) -> Result<String, String> {
-        let (index, name) = self.node(node)?;
-        self.replace(|part| matches!(part, Fault::Pressure { node, .. } if *node == index));
-        if left.is_empty() {
-            self.world.mended(|part| matches!(part, Fault::Pressure { node, .. } if *node == index));
-            self.world.set_pressure(index, left);
-            return Ok(format!("{name} has enough resources again"));
-        }
-        let texts: Vec<String> =
-            left.iter().map(|(signal, amount)| format!("{} {}", signal.name(), amount.text())).collect();
-        let fault = format!("pressure on {name} ({})", texts.join(", "));
-        self.begin_fault_of(&[&name], &fault, vec![Fault::Pressure { node: index, left: left.clone() }]);
-        Ok(fault)
-    }
-
-    /// Takes the pod network from a node, or from a group of them.
-    ///
-    /// # Errors
-    /// When there is no such node.
-    pub fn pod_network_down(&mut self, name: &str) -> Result<String, String> {
-        let places = self.endpoints(name.strip_prefix(NODE).unwrap_or(name))?;
-        let part = |place| if let Endpoint::Kubelet(node) = place { Some(Fault::PodNetwork(node)) } else { None };
-        let parts: Option<Vec<Fault>> = places.into_iter().map(part).collect();
-        let fault = format!("no pod network on {name}");
-        self.begin_fault_of(&[name], &fault, parts.ok_or_else(|| format!("`{name}` is not a node"))?);
-        Ok(fault)
-    }
-
-    /// Shuts a node down gracefully.
-    ///
-    /// # Errors
-    /// When there is no such node, or its kubelet does not run.
-    pub fn shut_down(&mut self, node: &str) -> Result<String, String> {
-        let (index, _) = self.node(node)?;
-        self.shut_down_node(index)
-    }
-
-    pub(super) fn shut_down_node(&mut self, index: u32) -> Result<String, String> {
+    pub(super) fn shut_down_node(&mut self, index: u32) -> Result<String, Diagnostic> {
         let name = self.world.setup().nodes.get(index as usize).map(|spec| spec.name.clone()).unwrap_or_default();
         if !self.world.is_running(Process::Kubelet(index)) {
-            return Err(format!(
-                "the kubelet of `{name}` is not running, so it cannot stop its pods\nuse crash(\"{NODE}{name}\")"
-            ));
+            return Err(Diagnostic::new(format!("the kubelet of `{name}` is not running, so it cannot stop its pods"))
+                .with_plain_hint(format!("use crash(\"{NODE}{name}\")")));
         }
         let grace = self.world.setup().kubelet.shutdown_grace;
         let machine = format!("{NODE}{name}");
@@ -104,54 +63,6 @@ impl Session {
         Ok(format!("{NODE}{name} shuts down, {grace}"))
     }
 
-    /// Writes a manifest into the static pod directory of a node.
-    ///
-    /// # Errors
-    /// When there is no such node, or the manifest is none of a static pod.
-    pub fn static_pod(&mut self, node: &str, manifest: &Value) -> Result<String, String> {
-        let (index, name) = self.node(node)?;
-        let pod =
-            read_static_pod(manifest).map_err(|why| format!("this is not the manifest of a static pod: {why}"))?;
-        let file = format!("{}.yaml", pod.metadata.name.as_deref().unwrap_or_default());
-        self.world.set_static_pod(index, &file.as_str().into(), Some(&pod));
-        self.endings.removed.remove(&(index, file.as_str().into()));
-        Ok(format!("static pod on {name}: {MANIFESTS}{file}"))
-    }
-
-    /// Moves a manifest back into the static pod directory of a node.
-    ///
-    /// # Errors
-    /// When there is no such node, or no such manifest was moved away.
-    pub fn restore_static_pod(&mut self, node: &str, pod: &str) -> Result<String, String> {
-        let (index, name) = self.node(node)?;
-        let file: Name = format!("{pod}.yaml").into();
-        self.endings.removed.remove(&(index, file.clone()));
-        match self.world.move_static_pod(index, &file, false) {
-            true => Ok(format!("static pod on {name}: {MANIFESTS}{file}")),
-            false => Err(format!(
-                "the static pod {file} was not removed from {MANIFESTS} on {name}, so it cannot be restored"
-            )),
-        }
-    }
-
-    /// Moves a manifest out of the static pod directory of a node.
-    ///
-    /// # Errors
-    /// When there is no such node or manifest.
-    pub fn remove_static_pod(&mut self, node: &str, pod: &str) -> Result<String, String> {
-        let (index, name) = self.node(node)?;
-        let file: Name = format!("{pod}.yaml").into();
-        match self.world.set_static_pod(index, &file, None) {
-            true => {
-                self.endings.add_removal(index, file.clone());
-                Ok(format!("static pod removed from {name}: {MANIFESTS}{file}"))
-            }
-            false => {
-                Err(format!("there is no {MANIFESTS}{file} on {name}\nput one there with static_pod(\"{name}\", …)"))
-            }
-        }
-    }
-
     /// Takes back one call of [`Session::remove_static_pod`]; `None` if the manifest has been put back since.
     pub(super) fn end_removal(&mut self, number: u64) -> Option<String> {
         let ((node, file), _) = self.endings.removed.iter().find(|(_, removal)| **removal == number)?;
@@ -160,11 +71,77 @@ impl Session {
     }
 
     /// The index and name of a node; `node/worker-1` is `worker-1`.
-    fn node(&self, name: &str) -> Result<(u32, Name), String> {
+    fn node(&self, name: &str) -> Result<(u32, Name), Diagnostic> {
         let name = name.strip_prefix(NODE).unwrap_or(name);
-        match self.endpoint(name)? {
+        match find_endpoint(self, name)? {
             Endpoint::Kubelet(index) => Ok((index, name.into())),
-            _ => Err(format!("`{name}` is not a node")),
+            _ => Err(format!("`{name}` is not a node").into()),
+        }
+    }
+}
+
+impl Actions<'_> {
+    pub fn node_pressure(&mut self, node: &str, left: &BTreeMap<Signal, Amount>) -> Result<String, Diagnostic> {
+        let (index, name) = self.session.node(node)?;
+        self.session.replace(|part| matches!(part, Fault::Pressure { node, .. } if *node == index));
+        if left.is_empty() {
+            self.session.world.mended(|part| matches!(part, Fault::Pressure { node, .. } if *node == index));
+            self.session.world.set_pressure(index, left);
+            return Ok(format!("{name} has enough resources again"));
+        }
+        let texts: Vec<String> =
+            left.iter().map(|(signal, amount)| format!("{} {}", signal.name(), amount.text())).collect();
+        let fault = format!("pressure on {name} ({})", texts.join(", "));
+        self.session.begin_fault_of(&[&name], &fault, vec![Fault::Pressure { node: index, left: left.clone() }]);
+        Ok(fault)
+    }
+
+    pub fn pod_network_down(&mut self, name: &str) -> Result<String, Diagnostic> {
+        let places = find_endpoints(self.session, name.strip_prefix(NODE).unwrap_or(name))?;
+        let part = |place| if let Endpoint::Kubelet(node) = place { Some(Fault::PodNetwork(node)) } else { None };
+        let parts: Option<Vec<Fault>> = places.into_iter().map(part).collect();
+        let fault = format!("no pod network on {name}");
+        self.session.begin_fault_of(&[name], &fault, parts.ok_or_else(|| format!("`{name}` is not a node"))?);
+        Ok(fault)
+    }
+
+    pub fn shut_down(&mut self, node: &str) -> Result<String, Diagnostic> {
+        let (index, _) = self.session.node(node)?;
+        self.session.shut_down_node(index)
+    }
+
+    pub fn static_pod(&mut self, node: &str, manifest: &Value) -> Result<String, Diagnostic> {
+        let (index, name) = self.session.node(node)?;
+        let pod =
+            read_static_pod(manifest).map_err(|why| format!("this is not the manifest of a static pod: {why}"))?;
+        let file = format!("{}.yaml", pod.metadata.name.as_deref().unwrap_or_default());
+        self.session.world.set_static_pod(index, &file.as_str().into(), Some(&pod));
+        self.session.endings.removed.remove(&(index, file.as_str().into()));
+        Ok(format!("static pod on {name}: {MANIFESTS}{file}"))
+    }
+
+    pub fn restore_static_pod(&mut self, node: &str, pod: &str) -> Result<String, Diagnostic> {
+        let (index, name) = self.session.node(node)?;
+        let file: Name = format!("{pod}.yaml").into();
+        self.session.endings.removed.remove(&(index, file.clone()));
+        match self.session.world.move_static_pod(index, &file, false) {
+            true => Ok(format!("static pod on {name}: {MANIFESTS}{file}")),
+            false => Err(Diagnostic::new(format!(
+                "the static pod {file} was not removed from {MANIFESTS} on {name}, so it cannot be restored"
+            ))),
+        }
+    }
+
+    pub fn remove_static_pod(&mut self, node: &str, pod: &str) -> Result<String, Diagnostic> {
+        let (index, name) = self.session.node(node)?;
+        let file: Name = format!("{pod}.yaml").into();
+        match self.session.world.set_static_pod(index, &file, None) {
+            true => {
+                self.session.endings.add_removal(index, file.clone());
+                Ok(format!("static pod removed from {name}: {MANIFESTS}{file}"))
+            }
+            false => Err(Diagnostic::new(format!("there is no {MANIFESTS}{file} on {name}"))
+                .with_plain_hint(format!("put one there with static_pod(\"{name}\", …)"))),
         }
     }
 }

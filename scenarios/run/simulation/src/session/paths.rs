@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use diagnostics::Diagnostic;
 use request_paths::{Cluster, Destination, Path, find_paths, list_objects};
 use wavetank_reports::account::{Reason, Subject};
 
@@ -18,11 +19,22 @@ const ROUTES: [(&str, &[&str]); 3] = [
 
 /// Why requests cannot be sent to a route.
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub(super) enum RouteError {
-    #[error("there is no {0} that names a Service")]
     Missing(Subject),
-    #[error("{0} has several backends: {1}\nlist them with `paths()`, and send traffic to each one separately")]
     Ambiguous(Subject, String),
+}
+
+impl RouteError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            RouteError::Missing(route) => Diagnostic::new(format!("there is no {route} that names a Service")),
+            RouteError::Ambiguous(route, backends) => {
+                Diagnostic::new(format!("{route} has several backends: {backends}"))
+                    .with_plain_hint("list them with `paths()`, and send traffic to each one separately")
+            }
+        }
+    }
 }
 
 impl Session {

@@ -1,6 +1,7 @@
 //! Resolves the names that scripts use for processes and nodes: `etcd-0`, `kube-apiserver`, `kubelet/worker-2`,
 //! `node/worker-2`, and groups of them: `etcd`, `zone/a`, `all nodes`.
 
+use diagnostics::Diagnostic;
 use wavetank_engine::kernel::Endpoint;
 use wavetank_engine::objects::labels::{ZONE as ZONE_LABEL, ZONE_BETA};
 use wavetank_engine::process::Process;
@@ -23,39 +24,22 @@ pub(super) const ETCD: &str = "etcd";
 impl Session {
     /// The network endpoint of a name: an etcd member, a process of the control plane, or a node.
     pub fn endpoint(&self, name: &str) -> Result<Endpoint, String> {
-        self.one(name).ok_or_else(|| self.unknown(name))
+        find_endpoint(self, name).map_err(|error| error.to_string())
     }
 
     /// The network endpoints of a name or group; at least one.
     pub fn endpoints(&self, name: &str) -> Result<Vec<Endpoint>, String> {
-        if let Some(endpoint) = self.one(name) {
-            return Ok(vec![endpoint]);
-        }
-        let setup = self.world().setup();
-        let group: Vec<Endpoint> = if name == ETCD {
-            (0..self.world().etcd().len() as u8).map(Endpoint::Etcd).collect()
-        } else if name == ALL_NODES {
-            (0..setup.nodes.len() as u32).map(Endpoint::Kubelet).collect()
-        } else if let Some(zone) = name.strip_prefix(ZONE) {
-            nodes_of_zone(setup, zone).map(Endpoint::Kubelet).collect()
-        } else {
-            let of_program = |process: &Process| {
-                let own = process.name(setup);
-                own.strip_prefix(name).is_some_and(|rest| rest.strip_prefix('-').is_some_and(is_number))
-            };
-            Process::control_plane(setup).filter(of_program).map(Process::endpoint).collect()
-        };
-        if group.is_empty() { Err(self.unknown(name)) } else { Ok(group) }
+        find_endpoints(self, name).map_err(|error| error.to_string())
     }
 
     /// The name of the process of a group that leads now.
     #[doc(hidden)]
-    pub fn leader(&self, group: &str) -> Result<String, String> {
+    pub fn leader(&self, group: &str) -> Result<String, Diagnostic> {
         let world = self.world();
         let processes = self.processes_of(group)?;
         if processes.iter().any(|one| matches!(one, Process::ApiServer(_) | Process::Kubelet(_) | Process::Proxy(_))) {
             let others = "only etcd, kube-scheduler, kube-controller-manager and controller/NAME elect a leader";
-            return Err(format!("`{group}` elects no leader\n{others}"));
+            return Err(Diagnostic::new(format!("`{group}` elects no leader")).with_plain_hint(others));
         }
 
         // A leader of etcd that is cut off does not know yet of the one with a higher term.
@@ -73,28 +57,35 @@ impl Session {
         };
         let awake = processes.into_iter().filter(|process| world.is_running(*process) && !world.is_hanging(*process));
         let leader = awake.filter_map(|process| Some((term(process)?, process.name(world.setup())))).max();
-        let none = || format!("`{group}` has no leader now\nwait for the election to finish: run_for(\"20s\")");
+        let none = || {
+            Diagnostic::new(format!("`{group}` has no leader now"))
+                .with_plain_hint("wait for the election to finish: run_for(\"20s\")")
+        };
         leader.map(|(_, name)| name).ok_or_else(none)
     }
 
     /// The processes of a name or group; a node's name means its kubelet.
-    pub(super) fn processes_of(&self, name: &str) -> Result<Vec<Process>, String> {
-        let found = self.endpoints(name)?;
+    pub(super) fn processes_of(&self, name: &str) -> Result<Vec<Process>, Diagnostic> {
+        let found = find_endpoints(self, name)?;
         let processes: Vec<Process> = found.into_iter().filter_map(Process::at).collect();
-        if processes.is_empty() { Err(format!("`{name}` is not a process")) } else { Ok(processes) }
+        if processes.is_empty() { Err(format!("`{name}` is not a process").into()) } else { Ok(processes) }
     }
 
     /// The nodes of a name that means whole nodes (`node/worker-1`, `zone/a`); `None` for other names.
-    pub(super) fn machines(&self, name: &str) -> Option<Result<Vec<u32>, String>> {
+    pub(super) fn machines(&self, name: &str) -> Option<Result<Vec<u32>, Diagnostic>> {
         let node = name.strip_prefix(NODE);
         if node.is_none() && !name.starts_with(ZONE) {
             return None;
         }
-        let found = self.endpoints(node.unwrap_or(name));
+        let found = find_endpoints(self, node.unwrap_or(name));
         Some(found.and_then(|places| {
             let node = |place| if let Endpoint::Kubelet(node) = place { Some(node) } else { None };
             let nodes: Vec<u32> = places.into_iter().filter_map(node).collect();
-            if nodes.is_empty() { Err(format!("`{}` is not a node", name.trim_start_matches(NODE))) } else { Ok(nodes) }
+            if nodes.is_empty() {
+                Err(format!("`{}` is not a node", name.trim_start_matches(NODE)).into())
+            } else {
+                Ok(nodes)
+            }
         }))
     }
 
@@ -133,7 +124,7 @@ impl Session {
         setup.nodes.iter().position(|node| &*node.name == name).map(|node| Endpoint::Kubelet(node as u32))
     }
 
-    fn unknown(&self, name: &str) -> String {
+    fn unknown(&self, name: &str) -> Diagnostic {
         let setup = self.world().setup();
         let members = (0..self.world().etcd().len()).map(|member| format!("etcd-{member}"));
         let mut known: Vec<String> =
@@ -148,24 +139,51 @@ impl Session {
         if self.looks_like_pods(name) {
             let functions = "the functions that take pods are crash, terminate, hang, partition, slow_link, \
                              packet_loss, fail_requests and demand";
-            return format!("`{name}` names pods, which this function does not take\n{functions}");
+            return Diagnostic::new(format!("`{name}` names pods, which this function does not take"))
+                .with_plain_hint(functions);
         }
         let hint = hint
             .unwrap_or_else(|| "for a fault of an application, name its pods, such as \"deployment/web\"".to_owned());
-        let mut text = format!("there is no `{name}`; there are {}\n{hint}", known.join(", "));
+        let mut error =
+            Diagnostic::new(format!("there is no `{name}`; there are {}", known.join(", "))).with_plain_hint(hint);
         if let Some(node) = name.strip_prefix(PROXY)
             && setup.nodes.iter().any(|spec| &*spec.name == node)
         {
-            text = format!(
-                "no kube-proxy runs on `{node}`\nstart one on every node with cluster(#{{ kube_proxy: true }}), or \
-                 send traffic from that node"
+            error = Diagnostic::new(format!("no kube-proxy runs on `{node}`")).with_plain_hint(
+                "start one on every node with cluster(#{ kube_proxy: true }), or send traffic from that node",
             );
         }
         if name.starts_with(ZONE) && zones.is_empty() {
-            text = format!("no node has a zone\nadd the label to the nodes: labels: #{{ \"{ZONE_LABEL}\": \"a\" }}");
+            error = Diagnostic::new("no node has a zone")
+                .with_plain_hint(format!("add the label to the nodes: labels: #{{ \"{ZONE_LABEL}\": \"a\" }}"));
         }
-        text
+        error
     }
+}
+
+pub(super) fn find_endpoint(session: &Session, name: &str) -> Result<Endpoint, Diagnostic> {
+    session.one(name).ok_or_else(|| session.unknown(name))
+}
+
+pub(super) fn find_endpoints(session: &Session, name: &str) -> Result<Vec<Endpoint>, Diagnostic> {
+    if let Some(endpoint) = session.one(name) {
+        return Ok(vec![endpoint]);
+    }
+    let setup = session.world().setup();
+    let group: Vec<Endpoint> = if name == ETCD {
+        (0..session.world().etcd().len() as u8).map(Endpoint::Etcd).collect()
+    } else if name == ALL_NODES {
+        (0..setup.nodes.len() as u32).map(Endpoint::Kubelet).collect()
+    } else if let Some(zone) = name.strip_prefix(ZONE) {
+        nodes_of_zone(setup, zone).map(Endpoint::Kubelet).collect()
+    } else {
+        let of_program = |process: &Process| {
+            let own = process.name(setup);
+            own.strip_prefix(name).is_some_and(|rest| rest.strip_prefix('-').is_some_and(is_number))
+        };
+        Process::control_plane(setup).filter(of_program).map(Process::endpoint).collect()
+    };
+    if group.is_empty() { Err(session.unknown(name)) } else { Ok(group) }
 }
 
 /// The nodes of a zone, by their labels at set-up.

@@ -1,6 +1,7 @@
 //! Faults of applications: pods that are down, cut off, slow, wrong or hungry.
 
 use api::{ApiCall, ApiVerb};
+use diagnostics::Diagnostic;
 use wavetank_engine::faults::{Fault, FaultId};
 use wavetank_engine::kernel::{Endpoint, Trouble};
 use wavetank_engine::metrics_server::demand::Demand;
@@ -8,7 +9,7 @@ use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::pod_faults::{Peers, PodEffect, PodFault, PodSet};
 
 use super::pod_targets::{PodTargetError, describe_pods};
-use super::{Session, effects};
+use super::{Actions, Session, effects};
 use crate::number::counted;
 use crate::target::split_portion;
 
@@ -83,7 +84,7 @@ impl Session {
         self.open_scope(false);
         // The pods need not have probes, so this is not recorded as a request of the script.
         let line = self.effects.line.take();
-        let probes = self.health(&selected, "all", "timeout");
+        let probes = Actions::of(self).health(&selected, "all", "timeout");
         self.effects.line = line;
         self.close_scope();
         probes.map_err(PodTargetError::Unreadable)?;
@@ -141,7 +142,10 @@ impl Session {
         let node = |place| if let Endpoint::Kubelet(node) = place { Some(node) } else { None };
         let nodes = self.endpoints(name).ok().and_then(|places| places.into_iter().map(node).collect());
         let choices = "other pods, a node, a zone, \"*\" for everything, or for a partition \"dns\"";
-        let wrong = || format!("`{name}` cannot be the other end of a network fault of pods\nname {choices}");
+        let wrong = || {
+            Diagnostic::new(format!("`{name}` cannot be the other end of a network fault of pods"))
+                .with_plain_hint(format!("name {choices}"))
+        };
         nodes.map(Peers::Nodes).ok_or_else(|| PodTargetError::Unreadable(wrong()))
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use diagnostics::{Diagnostic, Hint};
 use wavetank_engine::objects::{Key, Kind, Object};
 use wavetank_engine::pod_faults::PodSet;
 
@@ -14,17 +15,35 @@ use crate::target::{ALL_NAMESPACES, Target, split_portion};
 const MAX_LISTED: usize = 12;
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub enum PodTargetError {
-    #[error("{0}")]
-    Unreadable(String),
-    #[error("`{0}` is not a number of pods\nwrite it like \"1 of deployment/web\" or \"50% of app=web\"")]
+    Unreadable(Diagnostic),
     Portion(String),
-    #[error("there is no {kind} `{name}` in the namespace `{namespace}`; {known}")]
-    Missing { kind: String, name: String, namespace: String, known: String },
-    #[error("`{0}` has no running pod to choose from\nwait for one first, or name all its pods")]
+    Missing { kind: String, name: String, namespace: String, known: String, hint: Option<String> },
     NoneToChoose(String),
-    #[error("`{0}` selects no pod in any namespace\nto include pods that come later, name their namespace with -n")]
     NoneAnywhere(String),
+}
+
+impl PodTargetError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            PodTargetError::Unreadable(why) => why.clone(),
+            PodTargetError::Portion(text) => Diagnostic::new(format!("`{text}` is not a number of pods"))
+                .with_plain_hint("write it like \"1 of deployment/web\" or \"50% of app=web\""),
+            PodTargetError::Missing { kind, name, namespace, known, hint } => {
+                Diagnostic::new(format!("there is no {kind} `{name}` in the namespace `{namespace}`; {known}"))
+                    .with_hints(hint.iter().map(Hint::without_label))
+            }
+            PodTargetError::NoneToChoose(target) => {
+                Diagnostic::new(format!("`{target}` has no running pod to choose from"))
+                    .with_plain_hint("wait for one first, or name all its pods")
+            }
+            PodTargetError::NoneAnywhere(target) => {
+                Diagnostic::new(format!("`{target}` selects no pod in any namespace"))
+                    .with_plain_hint("to include pods that come later, name their namespace with -n")
+            }
+        }
+    }
 }
 
 /// `2` or `50%`, as a number of `all`; a share is rounded up.
@@ -60,7 +79,7 @@ impl Session {
     }
 
     pub(super) fn looks_like_pods(&self, name: &str) -> bool {
-        match Pods::parse(split_portion(name).1) {
+        match Pods::read(split_portion(name).1) {
             Ok(Pods::Words { which: PodSelector::Of(kind, _), .. }) => kind.namespaced(),
             Ok(Pods::Words { namespace, which: PodSelector::Name(pod) }) if !name.contains('/') => {
                 self.world.object(Kind::Pod, &Key::new(&namespace, &pod)).is_some()
@@ -72,7 +91,7 @@ impl Session {
     /// The pods of a target, also those that are created later. A portion is chosen now, by the run's seed.
     pub(super) fn choose_pods(&self, target: &str) -> Result<PodSet, PodTargetError> {
         let (portion, rest) = split_portion(target);
-        let pods = Pods::parse(rest).map_err(PodTargetError::Unreadable)?;
+        let pods = Pods::read(rest).map_err(PodTargetError::Unreadable)?;
         self.check_named(&pods)?;
         let Some(portion) = portion else { return Ok(pods.to_set(&self.world)) };
 
@@ -107,7 +126,7 @@ impl Session {
         let mut all = Vec::new();
         for namespace in namespaces {
             let text = Target { namespace: Some(namespace.to_string()), ..everywhere.clone() }.to_string();
-            let pods = Pods::parse(&text).map_err(PodTargetError::Unreadable)?;
+            let pods = Pods::read(&text).map_err(PodTargetError::Unreadable)?;
             let found = self.world.list_pods_of(&pods.to_set(&self.world));
             if !found.is_empty() {
                 targets.push(text);
@@ -132,7 +151,7 @@ impl Session {
             return Ok(self.list_target_pods(target)?.iter().map(|pod| Pods::One(pod.meta().uid)).collect());
         }
         let targets = self.split_by_namespace(target)?;
-        targets.iter().map(|target| Pods::parse(target).map_err(PodTargetError::Unreadable)).collect()
+        targets.iter().map(|target| Pods::read(target).map_err(PodTargetError::Unreadable)).collect()
     }
 
     /// The stored pods of a target.
@@ -163,14 +182,14 @@ impl Session {
 
         let all = self.world.objects(kind);
         let (near, far): (Vec<_>, Vec<_>) = all.iter().map(|it| it.meta()).partition(|it| *it.namespace == **namespace);
-        let hint = did_you_mean(name, near.iter().map(|it| &*it.name)).map(|hint| format!("\n{hint}"));
+        let hint = did_you_mean(name, near.iter().map(|it| &*it.name));
         let elsewhere = far.iter().map(|it| format!("{} -n {}", it.name, it.namespace));
         let names: Vec<String> = near.iter().map(|it| it.name.to_string()).chain(elsewhere).take(MAX_LISTED).collect();
         let known = match names.is_empty() {
             true => format!("the cluster has no {}", kind.plural()),
             false => format!("there are {}{}", names.join(", "), if all.len() > MAX_LISTED { ", …" } else { "" }),
         };
-        let (kind, known) = (kind.name().to_lowercase(), [known].into_iter().chain(hint).collect());
-        Err(PodTargetError::Missing { kind, name: name.clone(), namespace: namespace.clone(), known })
+        let kind = kind.name().to_lowercase();
+        Err(PodTargetError::Missing { kind, name: name.clone(), namespace: namespace.clone(), known, hint })
     }
 }

@@ -18,7 +18,7 @@ use wavetank_engine::pod_faults::PodSet;
 use super::effects::{self, Request};
 use super::endings::Part;
 use super::pod_faults::Undo;
-use super::{Nanos, Session};
+use super::{Actions, Nanos, Session};
 use crate::kinds::kind_of;
 use crate::target::{Selection, Target, TargetError};
 
@@ -92,12 +92,16 @@ impl Pods {
     /// # Errors
     /// Describes the first error.
     pub fn parse(text: &str) -> Result<Pods, String> {
-        let target = Target::parse(text).and_then(Target::in_one_namespace).map_err(|error| error.to_string())?;
-        let Selection { kind, name, labels, .. } = target.select().map_err(|error| error.to_string())?;
+        Pods::read(text).map_err(|error| error.to_string())
+    }
+
+    pub(super) fn read(text: &str) -> Result<Pods, Diagnostic> {
+        let target = Target::parse(text).and_then(Target::in_one_namespace).map_err(|error| error.diagnostic())?;
+        let Selection { kind, name, labels, .. } = target.select()?;
         let are_pods = kind == "pods" || !labels.is_empty() && kind_of(&kind, &[]) == Ok(Kind::Pod);
         let which = match name {
             None if are_pods => PodSelector::Labels(Arc::new(labels)),
-            _ if !labels.is_empty() => return Err(TargetError::Selector.to_string()),
+            _ if !labels.is_empty() => return Err(TargetError::Selector.diagnostic()),
             Some(name) => match kind_of(&kind, &[])? {
                 Kind::Pod => PodSelector::Name(name),
                 kind => PodSelector::Of(kind, name),
@@ -162,55 +166,6 @@ impl Pods {
 }
 
 impl Session {
-    /// Overrides the results of probes from now on: `ok`, `500`, `after 20s: timeout`, `500 until restart`; an empty
-    /// outcome restores the pods' annotations. `probe` is `liveness`, `readiness`, `startup` or `all`.
-    pub fn health(&mut self, pods: &[Pods], probe: &str, outcome: &str) -> Result<String, String> {
-        let which =
-            match probe {
-                "all" => None,
-                word => Some(ProbeKind::parse(word).ok_or_else(|| {
-                    format!("there is no probe `{word}`; use liveness, readiness, startup, or \"all\"")
-                })?),
-            };
-        let (text, until_restart) = match outcome.trim().strip_suffix("until restart") {
-            Some(text) => (text.trim(), true),
-            None => (outcome.trim(), false),
-        };
-        let schedule = Schedule::parse(text, Outcome::parse).map_err(|entry| {
-            format!(
-                "`{entry}` is not a probe result\nuse ok, an HTTP status such as 500, refused, timeout, \"slow 3s\", fail, \"fail \
-                 TEXT\", a schedule such as \"20s: 500, 50s: ok\", or \"500 until restart\""
-            )
-        })?;
-        let word = Override::Health { which, schedule: schedule.clone(), until_restart };
-        let count = self.send_to_programs(pods, None, &word)?;
-        let mut standings = Vec::new();
-        if !until_restart {
-            let later: Vec<_> = pods.iter().filter_map(|pods| pods.later(&self.world)).collect();
-            for (namespace, selector) in later {
-                let (namespace, since) = (namespace.as_str().into(), self.world.now());
-                let standing = StandingOverride { namespace, pods: selector, which, since, schedule: schedule.clone() };
-                self.world.override_standing(standing.clone());
-                standings.push(standing);
-            }
-        }
-        self.endings.started(Part::Probes(self.endings.probes.len()));
-        let fails = !matches!(text, "" | "ok");
-        let setting = ProbeSetting { pods: pods.to_vec(), which, word, standings, fails, ended: None };
-        if fails {
-            let has_probe = setting.meets_probe(&self.world);
-            effects::note(self, Request::Probes { number: self.endings.probes.len(), has_probe });
-        }
-        self.endings.probes.push(setting);
-        let of = if probe == "all" { "probes".to_owned() } else { format!("{probe} probes") };
-        let now = if text.is_empty() { AS_ANNOTATED } else { outcome.trim() };
-        let said = format!("{of} of {count}: {now}");
-        self.note(&said);
-        let sets = pods.iter().map(|pods| pods.to_set(&self.world)).collect();
-        self.undo_with_scope(sets, &format!("{of} {now}"), Undo::Health(self.endings.probes.len() - 1));
-        Ok(said)
-    }
-
     /// Takes back one call of [`Session::health`] and keeps the later ones. `None` if it concerned no pod any more.
     pub(super) fn end_health(&mut self, number: usize) -> Option<String> {
         let now = self.now();
@@ -259,21 +214,6 @@ impl Session {
         Some(said)
     }
 
-    /// Prints a text to the containers' logs.
-    pub fn prints(&mut self, pods: &[Pods], container: Option<&str>, text: &str) -> Result<(), String> {
-        self.send_to_programs(pods, container, &Override::Prints(text.into())).map(|_| ())
-    }
-
-    /// Ends the programs in containers, as SIGKILL does.
-    pub fn kill_container(&mut self, pods: &[Pods], container: Option<&str>) -> Result<String, String> {
-        let count = self.send_to_programs(pods, container, &Override::Exits(KILLED))?;
-        let which = container.map_or_else(|| "the containers".to_owned(), |name| format!("container {name}"));
-        let said = format!("{which} of {count} killed (SIGKILL)");
-        self.count_as_fault();
-        self.note(&said);
-        Ok(said)
-    }
-
     /// Defines the result of a command in these pods, including pods created later.
     pub fn on_exec(&mut self, pods: Vec<Pods>, command: &str, output: &str, code: i32) {
         let end = if output.is_empty() || output.ends_with('\n') { "" } else { "\n" };
@@ -284,19 +224,23 @@ impl Session {
     }
 
     /// Sends a message to the programs of pods; returns the number of pods.
-    fn send_to_programs(&mut self, pods: &[Pods], container: Option<&str>, word: &Override) -> Result<String, String> {
+    fn send_to_programs(
+        &mut self,
+        pods: &[Pods],
+        container: Option<&str>,
+        word: &Override,
+    ) -> Result<String, Diagnostic> {
         let mut placed: Vec<(u32, Uid)> = pods.iter().flat_map(|pods| pods.placed(&self.world)).collect();
         placed.sort_unstable();
         placed.dedup();
         if placed.is_empty() {
-            return Err(
-                "there is no such pod on any node\nselect pods by name, by workload (\"deployment/web\") or by labels \
-                        (\"app=web\"), each with an optional \" -n NAMESPACE\", or pass what pods() returns"
-                    .to_owned(),
-            );
+            return Err(Diagnostic::new("there is no such pod on any node").with_plain_hint(
+                "select pods by name, by workload (\"deployment/web\") or by labels \
+                        (\"app=web\"), each with an optional \" -n NAMESPACE\", or pass what pods() returns",
+            ));
         }
         if let Some(name) = container {
-            check_container(pods, name, &self.world).map_err(|error| error.to_string())?;
+            check_container(pods, name, &self.world)?;
         }
         let container: Option<Name> = container.map(Name::from);
         for (node, pod) in &placed {
@@ -306,6 +250,68 @@ impl Session {
             );
         }
         Ok(counted(placed.len(), "pod"))
+    }
+}
+
+impl Actions<'_> {
+    pub fn health(&mut self, pods: &[Pods], probe: &str, outcome: &str) -> Result<String, Diagnostic> {
+        let which =
+            match probe {
+                "all" => None,
+                word => Some(ProbeKind::parse(word).ok_or_else(|| {
+                    format!("there is no probe `{word}`; use liveness, readiness, startup, or \"all\"")
+                })?),
+            };
+        let (text, until_restart) = match outcome.trim().strip_suffix("until restart") {
+            Some(text) => (text.trim(), true),
+            None => (outcome.trim(), false),
+        };
+        let schedule = Schedule::parse(text, Outcome::parse).map_err(|entry| {
+            Diagnostic::new(format!("`{entry}` is not a probe result")).with_plain_hint(
+                "use ok, an HTTP status such as 500, refused, timeout, \"slow 3s\", fail, \"fail \
+                 TEXT\", a schedule such as \"20s: 500, 50s: ok\", or \"500 until restart\"",
+            )
+        })?;
+        let word = Override::Health { which, schedule: schedule.clone(), until_restart };
+        let count = self.session.send_to_programs(pods, None, &word)?;
+        let mut standings = Vec::new();
+        if !until_restart {
+            let later: Vec<_> = pods.iter().filter_map(|pods| pods.later(&self.session.world)).collect();
+            for (namespace, selector) in later {
+                let (namespace, since) = (namespace.as_str().into(), self.session.world.now());
+                let standing = StandingOverride { namespace, pods: selector, which, since, schedule: schedule.clone() };
+                self.session.world.override_standing(standing.clone());
+                standings.push(standing);
+            }
+        }
+        self.session.endings.started(Part::Probes(self.session.endings.probes.len()));
+        let fails = !matches!(text, "" | "ok");
+        let setting = ProbeSetting { pods: pods.to_vec(), which, word, standings, fails, ended: None };
+        if fails {
+            let has_probe = setting.meets_probe(&self.session.world);
+            effects::note(self.session, Request::Probes { number: self.session.endings.probes.len(), has_probe });
+        }
+        self.session.endings.probes.push(setting);
+        let of = if probe == "all" { "probes".to_owned() } else { format!("{probe} probes") };
+        let now = if text.is_empty() { AS_ANNOTATED } else { outcome.trim() };
+        let said = format!("{of} of {count}: {now}");
+        self.session.note(&said);
+        let sets = pods.iter().map(|pods| pods.to_set(&self.session.world)).collect();
+        self.session.undo_with_scope(sets, &format!("{of} {now}"), Undo::Health(self.session.endings.probes.len() - 1));
+        Ok(said)
+    }
+
+    pub fn prints(&mut self, pods: &[Pods], container: Option<&str>, text: &str) -> Result<(), Diagnostic> {
+        self.session.send_to_programs(pods, container, &Override::Prints(text.into())).map(|_| ())
+    }
+
+    pub fn kill_container(&mut self, pods: &[Pods], container: Option<&str>) -> Result<String, Diagnostic> {
+        let count = self.session.send_to_programs(pods, container, &Override::Exits(KILLED))?;
+        let which = container.map_or_else(|| "the containers".to_owned(), |name| format!("container {name}"));
+        let said = format!("{which} of {count} killed (SIGKILL)");
+        self.session.count_as_fault();
+        self.session.note(&said);
+        Ok(said)
     }
 }
 

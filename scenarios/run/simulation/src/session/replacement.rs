@@ -15,6 +15,7 @@ use super::sampler::Sampler;
 use super::states::States;
 use super::workstation::{Clusters, Plan};
 use super::{ProcessId, Recording, Session, StartError, trace};
+use crate::interrupt::Interrupt;
 
 impl Session {
     /// What `kind`, `k3d` and `minikube` have done; `None` until the learner's machine is opened.
@@ -125,7 +126,8 @@ fn start_cluster(session: &Session, plan: Plan) -> Result<Session, StartError> {
     let started = match plan {
         Plan::Same => Session::boot(folder(), Setup::clone(session.world.setup()), session.watchdog.clone())?,
         Plan::Described(spec, overrides) => {
-            Session::create_with(session.files(), &spec, &overrides).map_err(StartError::Failed)?
+            Session::create_unless(session.files(), &spec, &overrides, &Interrupt::default())
+                .map_err(StartError::Failed)?
         }
     };
 

@@ -54,7 +54,7 @@ impl Prefix {
 impl Session {
     /// The kind that `resource` names. The error is shown to the user.
     pub fn kind(&self, resource: &str) -> Result<Kind, String> {
-        kind_of(resource, &self.custom_kinds())
+        kind_of(resource, &self.custom_kinds()).map_err(|error| error.to_string())
     }
 
     /// Objects with this prefix, in the order of their keys.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use addons::traffic::results::LossCause;
+use diagnostics::Diagnostic;
 use wavetank_engine::kernel::Latency;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, Object};
@@ -18,7 +19,7 @@ use wavetank_reports::account::{LossReason, Traffic};
 use super::effects::{self, Request};
 use super::paths::read_route;
 use super::request_inputs::{OutsideStream, Planner};
-use super::{Nanos, PodSelector, Pods, Session, observer};
+use super::{Actions, Nanos, PodSelector, Pods, Session, observer};
 use crate::spec::traffic::TrafficSpec;
 use crate::target::Target;
 use crate::{duration, hints};
@@ -41,60 +42,6 @@ pub struct LossWindow {
 }
 
 impl Session {
-    /// Starts sending requests to a Service such as `service/web` or `service/web -n shop`, or to the backend of a
-    /// route such as `ingress/front`; returns the number of the flow.
-    ///
-    /// # Errors
-    /// When there is no such Service or node, or requests cannot come to it in this way.
-    pub fn start_traffic(&mut self, target: &str, mut spec: TrafficSpec) -> Result<usize, String> {
-        let key = match self.find_backend(target).map_err(|why| why.to_string())? {
-            Some((service, port)) => {
-                spec.port = spec.port.or(port);
-                service.key()
-            }
-            None => service_named(target)?,
-        };
-        self.check_service(&key, &spec)?;
-        let nodes = self.nodes_named(&spec.nodes)?;
-        let clients = self.clients(&key, &spec)?;
-        // A name server takes much less time than other programs.
-        let is_query = key == Key::new("kube-system", "kube-dns") && !spec.has_service_time;
-        let service_time = if is_query { Latency::constant(Lookups::QUERY.as_millis_f64()) } else { spec.service_time };
-        let names: BTreeSet<String> = self.flows().iter().map(|flow| flow.spec.name.to_string()).collect();
-        let wished = spec.name.clone().unwrap_or_else(|| key.name.to_string());
-        let free = (2..).map(|n| format!("{wished}-{n}"));
-        let name = [wished.clone()].into_iter().chain(free).find(|name| !names.contains(name));
-        let flow = FlowSpec {
-            name: name.unwrap_or(wished).into(),
-            service: key.clone(),
-            port: spec.port.as_deref().map(Arc::from),
-            nodes: nodes.into(),
-            outside: spec.outside,
-            every: spec.every,
-            arrivals: spec.arrivals,
-            link: spec.link,
-            service_time,
-            concurrency: spec.concurrency,
-            queue: spec.queue,
-            timeout: spec.timeout,
-            retries: spec.retries,
-            keep_alive: spec.keep_alive,
-        };
-        let number = self.world.start_traffic(flow);
-        self.world.set_request_costs(number, spec.costs);
-        let route = read_route(target);
-        if route.is_some() || clients.balanced {
-            Planner::of(self).add_stream(OutsideStream { number, service: key, route });
-        }
-        self.world.describe_clients(number, clients);
-        if let Some(rates) = spec.rates {
-            self.world.vary_traffic(number, rates.curve);
-        }
-        let began_in_fault = effects::has_active_fault(self);
-        effects::note(self, Request::Traffic { number: number as usize, began_in_fault });
-        Ok(number as usize)
-    }
-
     /// Stops a flow.
     pub fn stop_traffic(&mut self, flow: usize) {
         self.world.stop_traffic(flow as u32);
@@ -105,12 +52,12 @@ impl Session {
         self.world.traffic().map(|traffic| traffic.flows().to_vec()).unwrap_or_default()
     }
 
-    fn clients(&self, service: &Key, spec: &TrafficSpec) -> Result<Clients, String> {
+    fn clients(&self, service: &Key, spec: &TrafficSpec) -> Result<Clients, Diagnostic> {
         // Queries go to the name server's address.
         let lookups = spec.lookups.clone().filter(|_| *service != Key::new("kube-system", "kube-dns"));
         let clients = Clients { lookups, balanced: spec.outside && spec.nodes.is_empty(), ..Clients::default() };
         let Some(target) = &spec.pods else { return Ok(clients) };
-        let pods = Pods::parse(target)?;
+        let pods = Pods::read(target)?;
         if let Pods::Words { namespace, which: PodSelector::Name(name) } = &pods {
             self.check_exists("pod", Kind::Pod, &Key::new(namespace, name))?;
             let all = Some((namespace.as_str().into(), Selector::everything()));
@@ -124,38 +71,41 @@ impl Session {
                 || self.world.objects(Kind::Pod).iter().any(is_client)
         };
         let (namespace, selector) = pods.later(&self.world).filter(is_found).ok_or_else(|| {
-            format!("`{target}` names no pods\n`from` takes \"worker-1\", \"deployment/shop\" or \"app=shop\"")
+            Diagnostic::new(format!("`{target}` names no pods"))
+                .with_plain_hint("`from` takes \"worker-1\", \"deployment/shop\" or \"app=shop\"")
         })?;
         Ok(Clients { pods: Some((namespace.into(), selector)), ..clients })
     }
 
-    pub(super) fn find_service(&self, key: &Key) -> Result<Arc<Object>, String> {
+    pub(super) fn find_service(&self, key: &Key) -> Result<Arc<Object>, Diagnostic> {
         self.world.object(Kind::Service, key).ok_or_else(|| {
             let known = self.world.objects(Kind::Service);
             let names = known.iter().filter(|object| object.meta().namespace == key.namespace);
             let hint = hints::did_you_mean(&key.name, names.map(|object| &*object.meta().name)).unwrap_or_default();
-            format!("there is no service `{}` in the namespace `{}`\n{hint}", key.name, key.namespace)
+            Diagnostic::new(format!("there is no service `{}` in the namespace `{}`", key.name, key.namespace))
+                .with_plain_hint(hint)
         })
     }
 
-    fn check_service(&self, key: &Key, spec: &TrafficSpec) -> Result<(), String> {
+    fn check_service(&self, key: &Key, spec: &TrafficSpec) -> Result<(), Diagnostic> {
         let (service, name) = (&self.find_service(key)?, &*key.name);
         route::reachable(service, spec.port.as_deref(), spec.outside).map_err(|why| match why {
-            Unreachable::Foreign => format!("the service `{name}` is an alias for a host outside the cluster"),
-            Unreachable::Headless => {
-                format!("the service `{name}` is headless: its clients find pods through DNS, not through kube-proxy")
+            Unreachable::Foreign => {
+                Diagnostic::new(format!("the service `{name}` is an alias for a host outside the cluster"))
             }
-            Unreachable::FromOutside => format!(
-                "the service `{name}` cannot be reached from outside\ngive it the type NodePort or LoadBalancer"
-            ),
+            Unreachable::Headless => Diagnostic::new(format!(
+                "the service `{name}` is headless: its clients find pods through DNS, not through kube-proxy"
+            )),
+            Unreachable::FromOutside => Diagnostic::new(format!("the service `{name}` cannot be reached from outside"))
+                .with_plain_hint("give it the type NodePort or LoadBalancer"),
             Unreachable::Port(ports) => {
                 let port = spec.port.as_deref().unwrap_or("any");
-                format!("the service `{name}` has no port {port}; it has {}", ports.join(", "))
+                Diagnostic::new(format!("the service `{name}` has no port {port}; it has {}", ports.join(", ")))
             }
         })
     }
 
-    fn nodes_named(&self, names: &[String]) -> Result<Vec<u32>, String> {
+    fn nodes_named(&self, names: &[String]) -> Result<Vec<u32>, Diagnostic> {
         let known = &self.world.setup().nodes;
         if names.is_empty() {
             return Ok((0..known.len() as u32).collect());
@@ -164,7 +114,7 @@ impl Session {
             let place = known.iter().position(|spec| *spec.name == **name);
             place.map(|place| place as u32).ok_or_else(|| {
                 let hint = hints::did_you_mean(name, known.iter().map(|spec| &*spec.name)).unwrap_or_default();
-                format!("there is no node `{name}`\n{hint}")
+                Diagnostic::new(format!("there is no node `{name}`")).with_plain_hint(hint)
             })
         };
         names.iter().map(place).collect()
@@ -243,6 +193,57 @@ impl Session {
     }
 }
 
+impl Actions<'_> {
+    pub fn start_traffic(&mut self, target: &str, mut spec: TrafficSpec) -> Result<usize, Diagnostic> {
+        let key = match self.session.find_backend(target).map_err(|why| why.diagnostic())? {
+            Some((service, port)) => {
+                spec.port = spec.port.or(port);
+                service.key()
+            }
+            None => service_named(target)?,
+        };
+        self.session.check_service(&key, &spec)?;
+        let nodes = self.session.nodes_named(&spec.nodes)?;
+        let clients = self.session.clients(&key, &spec)?;
+        // A name server takes much less time than other programs.
+        let is_query = key == Key::new("kube-system", "kube-dns") && !spec.has_service_time;
+        let service_time = if is_query { Latency::constant(Lookups::QUERY.as_millis_f64()) } else { spec.service_time };
+        let names: BTreeSet<String> = self.session.flows().iter().map(|flow| flow.spec.name.to_string()).collect();
+        let wished = spec.name.clone().unwrap_or_else(|| key.name.to_string());
+        let free = (2..).map(|n| format!("{wished}-{n}"));
+        let name = [wished.clone()].into_iter().chain(free).find(|name| !names.contains(name));
+        let flow = FlowSpec {
+            name: name.unwrap_or(wished).into(),
+            service: key.clone(),
+            port: spec.port.as_deref().map(Arc::from),
+            nodes: nodes.into(),
+            outside: spec.outside,
+            every: spec.every,
+            arrivals: spec.arrivals,
+            link: spec.link,
+            service_time,
+            concurrency: spec.concurrency,
+            queue: spec.queue,
+            timeout: spec.timeout,
+            retries: spec.retries,
+            keep_alive: spec.keep_alive,
+        };
+        let number = self.session.world.start_traffic(flow);
+        self.session.world.set_request_costs(number, spec.costs);
+        let route = read_route(target);
+        if route.is_some() || clients.balanced {
+            Planner::of(self.session).add_stream(OutsideStream { number, service: key, route });
+        }
+        self.session.world.describe_clients(number, clients);
+        if let Some(rates) = spec.rates {
+            self.session.world.vary_traffic(number, rates.curve);
+        }
+        let began_in_fault = effects::has_active_fault(self.session);
+        effects::note(self.session, Request::Traffic { number: number as usize, began_in_fault });
+        Ok(number as usize)
+    }
+}
+
 /// A period of losses, without what only the trace knows.
 fn window(traffic: &Traffic, (first, last): (Nanos, Nanos)) -> LossWindow {
     let count = |loss: Loss, until: Nanos| -> u64 {
@@ -260,13 +261,13 @@ fn window(traffic: &Traffic, (first, last): (Nanos, Nanos)) -> LossWindow {
 }
 
 /// The Service of a target.
-pub(super) fn service_named(target: &str) -> Result<Key, String> {
-    let named = Target::parse(target).and_then(Target::single).map_err(|error| error.to_string())?;
+pub(super) fn service_named(target: &str) -> Result<Key, Diagnostic> {
+    let named = Target::parse(target).and_then(Target::single).map_err(|error| error.diagnostic())?;
     let wrong =
         || format!("requests go to a Service like \"service/web\", or \"service/web -n shop\", not to \"{target}\"");
     let (resource, name) = named.kind_and_name().ok_or_else(wrong)?;
     if crate::kinds::kind_of(resource, &[])? != Kind::Service {
-        return Err(wrong());
+        return Err(wrong().into());
     }
     Ok(Key::new(named.namespace(), name))
 }

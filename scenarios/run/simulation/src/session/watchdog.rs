@@ -85,7 +85,7 @@ mod tests {
         let spec = json!({"like": "kind"});
         let started = Session::create_unless(&UserFiles::real(), &spec, &Overrides::default(), &signalled());
 
-        assert_eq!(started.err().as_deref(), Some("the start of the cluster was interrupted"));
+        assert_eq!(started.err().unwrap().message, "the start of the cluster was interrupted");
     }
 
     #[test]

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use diagnostics::Diagnostic;
 use wavetank_engine::apiserver::webhooks::WebhookTrouble;
 use wavetank_engine::faults::Fault;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::Name;
 use wavetank_engine::protocol::webhook::{Post, Posted};
 
-use super::{Nanos, Session};
+use super::{Actions, Nanos, Session};
 use crate::spec::webhooks::full_name;
 use crate::{duration, hints};
 
@@ -28,39 +29,8 @@ impl Session {
         self.world.answer_webhook(number, result)
     }
 
-    /// Stops the server of a webhook: its connections are refused. The result is a line for the transcript.
-    ///
-    /// # Errors
-    /// There is no such webhook.
-    pub fn webhook_down(&mut self, name: &str) -> Result<String, String> {
-        self.trouble_webhook(name, WebhookTrouble::Down, &format!("webhook/{name} down"))?;
-        Ok(format!("webhook/{name} is down"))
-    }
-
-    /// Delays each answer of a webhook's server.
-    ///
-    /// # Errors
-    /// There is no such webhook.
-    pub fn webhook_slow(&mut self, name: &str, latency: Nanos) -> Result<String, String> {
-        let trouble = WebhookTrouble::Slow(Duration::from_nanos(latency));
-        let text = duration::text(latency);
-        self.trouble_webhook(name, trouble, &format!("webhook/{name} slow ({text})"))?;
-        Ok(format!("webhook/{name} takes {text} for each answer"))
-    }
-
-    /// Ends the faults of a webhook's server.
-    ///
-    /// # Errors
-    /// There is no such webhook.
-    pub fn webhook_up(&mut self, name: &str) -> Result<String, String> {
-        let full = self.webhook_named(name)?;
-        self.world.trouble_webhook(&full, WebhookTrouble::None);
-        self.world.mended(|part| matches!(part, Fault::Webhook { name: other, .. } if *other == full));
-        Ok(format!("webhook/{name} works again"))
-    }
-
     /// The full name of a webhook's server, if it exists.
-    fn webhook_named(&self, name: &str) -> Result<Name, String> {
+    fn webhook_named(&self, name: &str) -> Result<Name, Diagnostic> {
         let full = full_name(name);
         let servers = &self.world.setup().webhook_servers;
         if let Some(server) = servers.iter().find(|server| *server.name == *full) {
@@ -68,13 +38,35 @@ impl Session {
         }
         let known = servers.iter().map(|server| server.name.trim_end_matches(".wavetank.dev"));
         let hint = hints::did_you_mean(name, known).unwrap_or_default();
-        Err(format!("there is no webhook `{name}`; create one with webhook(name, #{{ … }})\n{hint}"))
+        Err(Diagnostic::new(format!("there is no webhook `{name}`; create one with webhook(name, #{{ … }})"))
+            .with_plain_hint(hint))
     }
 
-    fn trouble_webhook(&mut self, name: &str, trouble: WebhookTrouble, fault: &str) -> Result<(), String> {
+    fn trouble_webhook(&mut self, name: &str, trouble: WebhookTrouble, fault: &str) -> Result<(), Diagnostic> {
         let full = self.webhook_named(name)?;
         self.replace(|part| matches!(part, Fault::Webhook { name: other, .. } if *other == full));
         self.begin_fault_of(&[&format!("webhook/{name}")], fault, vec![Fault::Webhook { name: full, trouble }]);
         Ok(())
+    }
+}
+
+impl Actions<'_> {
+    pub fn webhook_down(&mut self, name: &str) -> Result<String, Diagnostic> {
+        self.session.trouble_webhook(name, WebhookTrouble::Down, &format!("webhook/{name} down"))?;
+        Ok(format!("webhook/{name} is down"))
+    }
+
+    pub fn webhook_slow(&mut self, name: &str, latency: Nanos) -> Result<String, Diagnostic> {
+        let trouble = WebhookTrouble::Slow(Duration::from_nanos(latency));
+        let text = duration::text(latency);
+        self.session.trouble_webhook(name, trouble, &format!("webhook/{name} slow ({text})"))?;
+        Ok(format!("webhook/{name} takes {text} for each answer"))
+    }
+
+    pub fn webhook_up(&mut self, name: &str) -> Result<String, Diagnostic> {
+        let full = self.session.webhook_named(name)?;
+        self.session.world.trouble_webhook(&full, WebhookTrouble::None);
+        self.session.world.mended(|part| matches!(part, Fault::Webhook { name: other, .. } if *other == full));
+        Ok(format!("webhook/{name} works again"))
     }
 }

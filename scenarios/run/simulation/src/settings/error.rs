@@ -1,31 +1,73 @@
 //! What can be wrong with a setting.
 
-/// A second line of the message is a hint.
+use diagnostics::Diagnostic;
+
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
+#[error("{}", self.diagnostic())]
 pub enum SettingError {
-    #[error("there is no component `{name}`\n{hint}")]
-    UnknownComponent { name: String, hint: String },
-    #[error("there is no setting `{name}`\n{hint}")]
-    Unknown { name: String, hint: String },
-    #[error("`{0}` is not simulated\n`wavetank reference settings` lists the settings that are")]
+    UnknownComponent {
+        name: String,
+        hint: String,
+    },
+    Unknown {
+        name: String,
+        hint: String,
+    },
     Unsimulated(String),
-    #[error("`{0}` and `{1}` are two names of one setting\nuse one of them")]
     Twice(String, String),
     /// The real component refuses the value.
-    #[error("`{name}` must be {expected}, not {found}")]
-    Invalid { name: String, expected: String, found: String },
+    Invalid {
+        name: String,
+        expected: String,
+        found: String,
+    },
     /// The real component would start with the value.
-    #[error("`{name}` must be {expected}, not {found}\nwavetank does not simulate other values")]
-    UnsimulatedValue { name: String, expected: String, found: String },
+    UnsimulatedValue {
+        name: String,
+        expected: String,
+        found: String,
+    },
     /// `first` and `second` are names with their values.
-    #[error("{first} {rule} {second}\n{component} does not start with this combination; change one of the two")]
-    Combination { component: &'static str, first: String, rule: &'static str, second: String },
+    Combination {
+        component: &'static str,
+        first: String,
+        rule: &'static str,
+        second: String,
+    },
 }
 
 impl SettingError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            SettingError::UnknownComponent { name, hint } => {
+                Diagnostic::new(format!("there is no component `{name}`")).with_plain_hint(hint)
+            }
+            SettingError::Unknown { name, hint } => {
+                Diagnostic::new(format!("there is no setting `{name}`")).with_plain_hint(hint)
+            }
+            SettingError::Unsimulated(name) => Diagnostic::new(format!("`{name}` is not simulated"))
+                .with_plain_hint("`wavetank reference settings` lists the settings that are"),
+            SettingError::Twice(one, other) => {
+                Diagnostic::new(format!("`{one}` and `{other}` are two names of one setting"))
+                    .with_plain_hint("use one of them")
+            }
+            SettingError::Invalid { name, expected, found } => {
+                Diagnostic::new(format!("`{name}` must be {expected}, not {found}"))
+            }
+            SettingError::UnsimulatedValue { name, expected, found } => {
+                Diagnostic::new(format!("`{name}` must be {expected}, not {found}"))
+                    .with_plain_hint("wavetank does not simulate other values")
+            }
+            SettingError::Combination { component, first, rule, second } => {
+                Diagnostic::new(format!("{first} {rule} {second}"))
+                    .with_plain_hint(format!("{component} does not start with this combination; change one of the two"))
+            }
+        }
+    }
+
     /// For the log of a component that does not start.
     pub(crate) fn to_log_line(&self) -> String {
-        self.to_string().replace('\n', "; ")
+        self.diagnostic().to_line()
     }
 }

@@ -1,5 +1,6 @@
 //! Parses the size of the API servers, and what pods ask of them.
 
+use diagnostics::Diagnostic;
 use serde_json::{Map, Value};
 use wavetank_engine::apiserver::request::ListOptions;
 use wavetank_engine::kernel::Duration;
@@ -62,13 +63,18 @@ pub const CLIENTS: &[Key] = &[
     key("protobuf", "true", "whether the client asks for protobuf instead of JSON"),
 ];
 
-fn map_of<'a>(value: &'a Value, place: &str, example: &str, keys: &[Key]) -> Result<&'a Map<String, Value>, String> {
+fn map_of<'a>(
+    value: &'a Value,
+    place: &str,
+    example: &str,
+    keys: &[Key],
+) -> Result<&'a Map<String, Value>, Diagnostic> {
     let map = value.as_object().ok_or_else(|| format!("{place} must be a map like {example}, not {value}"))?;
     known(place, map, keys).map(|()| map)
 }
 
 /// The size with what a map changes of it.
-pub fn size(value: &Value, mut size: ApiServerSize) -> Result<ApiServerSize, String> {
+pub fn size(value: &Value, mut size: ApiServerSize) -> Result<ApiServerSize, Diagnostic> {
     let map = map_of(value, "`api_server`", "#{ cpu: 4, memory: \"8Gi\" }", SIZE)?;
     if let Some(cpu) = map.get("cpu") {
         let milli = Quantity::parse(&quantity("cpu", cpu)?).map(|cpu| cpu.milli()).ok().filter(|cpu| CPU.contains(cpu));
@@ -80,7 +86,7 @@ pub fn size(value: &Value, mut size: ApiServerSize) -> Result<ApiServerSize, Str
     match number(map, "seats")? {
         None => {}
         Some(seats @ 1..=MAX_SEATS) => size.seats = Some(seats as u32),
-        Some(seats) => return Err(format!("`seats` must be from 1 to {MAX_SEATS}, not {seats}")),
+        Some(seats) => return Err(format!("`seats` must be from 1 to {MAX_SEATS}, not {seats}").into()),
     }
     if let Some(start) = map.get("start") {
         size.start = Duration::from_nanos(time("start", start)?);
@@ -92,28 +98,28 @@ pub fn size(value: &Value, mut size: ApiServerSize) -> Result<ApiServerSize, Str
 pub fn clients(
     value: &Value,
     workload: (Kind, ObjectKey),
-    kind_of: impl Fn(&str) -> Result<Kind, String>,
-) -> Result<ApiClientsSpec, String> {
+    kind_of: impl Fn(&str) -> Result<Kind, Diagnostic>,
+) -> Result<ApiClientsSpec, Diagnostic> {
     let map = map_of(value, "what `api_clients` ask for", "#{ watch: \"pods\" }", CLIENTS)?;
     let (resource, every) = match (text(map, "watch")?, text(map, "list")?, map.get("every")) {
         (Some(resource), None, None) => (resource, None),
         (None, Some(resource), None) => (resource, Some(Duration::from_secs(30))),
         (None, Some(resource), Some(every)) => (resource, Some(Duration::from_nanos(time("every", every)?))),
         (Some(_), None, Some(_)) => {
-            return Err("`every` works only with `list`: a watch gets each change at once".into());
+            return Err(Diagnostic::new("`every` works only with `list`: a watch gets each change at once"));
         }
         _ => {
-            return Err(
-                "give either `watch` or `list`: #{ watch: \"pods\" }, #{ list: \"pods\", every: \"30s\" }".into()
-            );
+            return Err(Diagnostic::new(
+                "give either `watch` or `list`: #{ watch: \"pods\" }, #{ list: \"pods\", every: \"30s\" }",
+            ));
         }
     };
     if every.is_some_and(|every| every < MIN_INTERVAL) {
-        return Err("`every` must be at least 200ms".into());
+        return Err(Diagnostic::new("`every` must be at least 200ms"));
     }
     let (kind, own_node) = (kind_of(resource)?, flag(map, "own_node")?);
     if own_node && kind != Kind::Pod {
-        return Err(format!("`own_node` selects pods, not {}", kind.plural()));
+        return Err(format!("`own_node` selects pods, not {}", kind.plural()).into());
     }
     let labels = text(map, "selector")?.map(|text| text.parse().map_err(|error| format!("`selector`: {error}")));
     Ok(ApiClientsSpec {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use diagnostics::Diagnostic;
 use serde_json::{Map, Value};
 use wavetank_engine::apiserver::validation::names;
 use wavetank_engine::autoscaler::{self, Expander, Group, Members, Settings};
@@ -12,7 +13,7 @@ use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Labels, Name};
 use wavetank_engine::setup::{NodeSpec, Setup};
 
-use super::{MAX_NODES, flag, known, like, node, number, periods, text, time};
+use super::{MAX_NODES, flag, known, like, number, periods, read_node, text, time};
 use crate::spec::keys;
 use crate::{clouds, hints};
 
@@ -27,14 +28,14 @@ const BOOT: Duration = Duration::from_secs(60);
 const EXPANDERS: [&str; 5] = ["least-waste", "least-nodes", "most-pods", "priority", "random"];
 
 /// Adds the autoscaler to a setup that has its nodes already.
-pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), String> {
+pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Diagnostic> {
     let empty = Map::new();
     let map = match value {
         None | Some(Value::Bool(false)) => return Ok(()),
         Some(Value::Bool(true)) => &empty,
         Some(Value::Object(map)) => map,
         Some(other) => {
-            return Err(format!("`autoscaler` must be true, false, or a map like #{{ max: 10 }}, not {other}"));
+            return Err(format!("`autoscaler` must be true, false, or a map like #{{ max: 10 }}, not {other}").into());
         }
     };
     known("`autoscaler`", map, keys::AUTOSCALER)?;
@@ -42,12 +43,12 @@ pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Strin
         None => vec![group(map, setup)?],
         Some(Value::Array(groups)) if !groups.is_empty() => {
             if let Some(key) = keys::GROUP.iter().find(|key| map.contains_key(key.name)) {
-                return Err(format!("`{}` must be set in each of the `groups` instead", key.name));
+                return Err(format!("`{}` must be set in each of the `groups` instead", key.name).into());
             }
             groups.iter().map(|group| described(group, setup)).collect::<Result<_, _>>()?
         }
         Some(other) => {
-            return Err(format!("`groups` must be a list like [#{{ name: \"spot\", max: 10 }}], not {other}"));
+            return Err(format!("`groups` must be a list like [#{{ name: \"spot\", max: 10 }}], not {other}").into());
         }
     };
     let first = map.get("groups").and_then(|groups| groups[0].as_object()).unwrap_or(map);
@@ -60,7 +61,7 @@ pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Strin
     if let Some((_, group)) =
         groups.iter().enumerate().find(|(n, group)| groups[..*n].iter().any(|it| it.name == group.name))
     {
-        return Err(format!("two groups have the same name `{}`", group.name));
+        return Err(format!("two groups have the same name `{}`", group.name).into());
     }
     let mut settings = Settings::new(groups, setup);
     if let Some(expander) = map.get("expander") {
@@ -95,27 +96,31 @@ pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Strin
     setup.custom.push(match number(map, "max_total_unready_percentage")? {
         None => autoscaler::process(settings),
         Some(percentage @ ..=100) => settings.process_halting_above(percentage as usize),
-        Some(more) => return Err(format!("`max_total_unready_percentage` must be at most 100, not {more}")),
+        Some(more) => return Err(format!("`max_total_unready_percentage` must be at most 100, not {more}").into()),
     });
     Ok(())
 }
 
-fn described(value: &Value, setup: &Setup) -> Result<Group, String> {
+fn described(value: &Value, setup: &Setup) -> Result<Group, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("a group in `groups` must be a map like #{{ name: \"spot\", max: 10 }}, not {value}"));
+        return Err(
+            format!("a group in `groups` must be a map like #{{ name: \"spot\", max: 10 }}, not {value}").into()
+        );
     };
     known("a group in `groups`", map, keys::GROUP)?;
     group(map, setup)
 }
 
-fn group(map: &Map<String, Value>, setup: &Setup) -> Result<Group, String> {
+fn group(map: &Map<String, Value>, setup: &Setup) -> Result<Group, Diagnostic> {
     let pool = text(map, "pool")?;
     let name = text(map, "name")?.or(pool.filter(|pool| names::dns_label(pool).is_empty())).unwrap_or(NAME);
     if !names::dns_label(name).is_empty() {
-        return Err(format!("`name` of a group must consist of lower-case letters, digits and `-`, not \"{name}\""));
+        return Err(
+            format!("`name` of a group must consist of lower-case letters, digits and `-`, not \"{name}\"").into()
+        );
     }
     let members = match pool {
-        None => Members::Labelled(WORKERS.parse().map_err(|_| "no selector")?),
+        None => Members::Labelled(WORKERS.parse().map_err(|_| Diagnostic::new("no selector"))?),
         Some(pool) if pool.contains(['=', ' ', ',', '!', '/']) => {
             let selector = pool.parse::<Selector>();
             Members::Labelled(
@@ -124,16 +129,16 @@ fn group(map: &Map<String, Value>, setup: &Setup) -> Result<Group, String> {
         }
         Some(beginning) => Members::Named(beginning.into()),
     };
-    let size = |key: &str, usual: usize| -> Result<usize, String> {
+    let size = |key: &str, usual: usize| -> Result<usize, Diagnostic> {
         match number(map, key)? {
-            Some(size) if size > MAX_NODES => Err(format!("`{key}` must be at most {MAX_NODES}, not {size}")),
+            Some(size) if size > MAX_NODES => Err(format!("`{key}` must be at most {MAX_NODES}, not {size}").into()),
             size => Ok(size.map_or(usual, |size| size as usize)),
         }
     };
     let max = size("max", SIZES.1)?;
     let min = size("min", SIZES.0.min(max))?;
     if min > max {
-        return Err(format!("`min` of the group `{name}` is {min}, which is more than its `max` of {max}"));
+        return Err(format!("`min` of the group `{name}` is {min}, which is more than its `max` of {max}").into());
     }
     let priority = map.get("priority").map_or(Some(0), |value| i32::try_from(value.as_i64()?).ok());
     let boot = map.get("boot").map(|boot| time("boot", boot)).transpose()?;
@@ -143,7 +148,7 @@ fn group(map: &Map<String, Value>, setup: &Setup) -> Result<Group, String> {
         members,
         min,
         max,
-        priority: priority.ok_or("`priority` must be a whole number")?,
+        priority: priority.ok_or_else(|| Diagnostic::new("`priority` must be a whole number"))?,
         boot: boot.map_or(BOOT, Duration::from_nanos),
         node: Arc::new(kubelet::node_of(&machine, setup)),
         machine,
@@ -152,7 +157,7 @@ fn group(map: &Map<String, Value>, setup: &Setup) -> Result<Group, String> {
 
 /// Divides a group of saved nodes by the pools of their cloud and by zones, as the nodes of a group must be alike. Also
 /// returns the maximum size of the cluster, as the limits are for all parts together. `None` if there are not several.
-fn by_pool_and_zone(all: &Group, setup: &Setup) -> Result<Option<(Vec<Group>, usize)>, String> {
+fn by_pool_and_zone(all: &Group, setup: &Setup) -> Result<Option<(Vec<Group>, usize)>, Diagnostic> {
     let Members::Labelled(selector) = &all.members else { return Ok(None) };
     let workers: Vec<_> = setup.nodes.iter().map(kubelet::own_labels).filter(|it| selector.matches(it)).collect();
     let has_pools = workers.iter().all(|labels| clouds::pool(labels).is_some());
@@ -189,7 +194,7 @@ fn by_pool_and_zone(all: &Group, setup: &Setup) -> Result<Option<(Vec<Group>, us
 }
 
 /// A new machine of a group: as described, otherwise like the first that the group has.
-fn machine(group: &str, members: &Members, described: Option<&Value>, setup: &Setup) -> Result<NodeSpec, String> {
+fn machine(group: &str, members: &Members, described: Option<&Value>, setup: &Setup) -> Result<NodeSpec, Diagnostic> {
     let is_member = |spec: &&NodeSpec| match members {
         Members::Labelled(selector) => selector.matches(&kubelet::own_labels(spec)),
         Members::Named(beginning) => spec.name.starts_with(&**beginning),
@@ -200,22 +205,26 @@ fn machine(group: &str, members: &Members, described: Option<&Value>, setup: &Se
         (Some(example), _) => like::another(example, name, setup),
         (None, Some(_)) => NodeSpec { name, ..NodeSpec::plain(0) },
         (None, None) => {
-            return Err(format!(
+            return Err(Diagnostic::new(format!(
                 "no node belongs to the group `{group}`; describe its machines: node: #{{ cpu: \"8\" }}"
-            ));
+            )));
         }
     };
-    described.map_or(Ok(plain.clone()), |value| node(plain.clone(), value))
+    described.map_or(Ok(plain.clone()), |value| read_node(plain.clone(), value))
 }
 
-fn expanders(value: &Value) -> Result<Vec<Expander>, String> {
+fn expanders(value: &Value) -> Result<Vec<Expander>, Diagnostic> {
     let one = std::slice::from_ref(value);
     let names = if let Value::Array(names) = value { names } else { one };
     let expander = |value: &Value| {
         let name = value.as_str().unwrap_or_default();
         Expander::named(name).ok_or_else(|| {
             let hint = hints::did_you_mean(name, EXPANDERS).unwrap_or_default();
-            format!("`expander` must be one of {}, or a list of them, not {value}\n{hint}", EXPANDERS.join(", "))
+            Diagnostic::new(format!(
+                "`expander` must be one of {}, or a list of them, not {value}",
+                EXPANDERS.join(", ")
+            ))
+            .with_plain_hint(hint)
         })
     };
     names.iter().map(expander).collect()
@@ -229,7 +238,7 @@ mod tests {
     use crate::spec::Context;
 
     fn error(autoscaler: Value) -> String {
-        crate::spec::setup(&json!({ "autoscaler": autoscaler }), &Context::plain()).err().unwrap_or_default()
+        crate::spec::setup(&json!({ "autoscaler": autoscaler }), &Context::plain()).unwrap_err().to_string()
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_engine::apiserver::validation::names;
@@ -25,7 +26,11 @@ struct Program {
 }
 
 /// Parses the keys into the setup, which must already contain the etcd members and nodes.
-pub(super) fn control_plane(map: &Map<String, Value>, context: &Context<'_>, setup: &mut Setup) -> Result<(), String> {
+pub(super) fn control_plane(
+    map: &Map<String, Value>,
+    context: &Context<'_>,
+    setup: &mut Setup,
+) -> Result<(), Diagnostic> {
     // Installers run every component on each control plane node.
     let usual = if setup.like.is_some() { setup.etcd_members } else { 1 };
     setup.api_servers = replicas(map, "api_servers", usual)?;
@@ -38,7 +43,7 @@ pub(super) fn control_plane(map: &Map<String, Value>, context: &Context<'_>, set
                 programs.iter_mut().flat_map(|program| &mut Arc::make_mut(&mut program.configuration).profiles);
             profiles.for_each(|profile| profile.ties = Ties::Drawn);
         }
-        Some(other) => return Err(format!("`node_ties` must be \"order\" or \"random\", not \"{other}\"")),
+        Some(other) => return Err(format!("`node_ties` must be \"order\" or \"random\", not \"{other}\"").into()),
     }
     setup.schedulers = processes(&programs)?;
     let all: Vec<Process> = Process::control_plane(setup).collect();
@@ -48,15 +53,14 @@ pub(super) fn control_plane(map: &Map<String, Value>, context: &Context<'_>, set
             || name.starts_with("etcd-")
             || setup.nodes.iter().any(|node| *node.name == *name);
         if taken {
-            return Err(format!(
-                "the name `{name}` is reserved or already in use\nchoose another `name` in `schedulers`"
-            ));
+            return Err(Diagnostic::new(format!("the name `{name}` is reserved or already in use"))
+                .with_plain_hint("choose another `name` in `schedulers`"));
         }
     }
     Ok(())
 }
 
-fn schedulers(map: &Map<String, Value>, context: &Context<'_>, usual: u8) -> Result<Vec<Program>, String> {
+fn schedulers(map: &Map<String, Value>, context: &Context<'_>, usual: u8) -> Result<Vec<Program>, Diagnostic> {
     let configuration = match (context.scheduler, map.get("scheduler")) {
         (Some(configuration), _) => configuration.clone(),
         (None, Some(value)) => scheduler_file::from_script("scheduler", value, &context.folder)?,
@@ -81,39 +85,39 @@ fn schedulers(map: &Map<String, Value>, context: &Context<'_>, usual: u8) -> Res
 }
 
 /// Parses an entry of `schedulers`: an additional scheduler, or settings for the default one.
-fn program(value: &Value, folder: &Folder, has_default: bool, before: &[Program]) -> Result<Program, String> {
+fn program(value: &Value, folder: &Folder, has_default: bool, before: &[Program]) -> Result<Program, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!(
+        return Err(Diagnostic::new(format!(
             "a scheduler in `schedulers` must be a map like #{{ name: \"my-scheduler\", configuration: \
              \"my-scheduler.yaml\" }}, not {value}"
-        ));
+        )));
     };
     known("a scheduler in `schedulers`", map, keys::SCHEDULER)?;
-    let name = text(map, "name")?.ok_or("a scheduler in `schedulers` needs a `name`, such as \"my-scheduler\"")?;
+    let name = text(map, "name")?
+        .ok_or_else(|| Diagnostic::new("a scheduler in `schedulers` needs a `name`, such as \"my-scheduler\""))?;
     if !names::dns_subdomain(name).is_empty() {
-        return Err(format!(
+        return Err(Diagnostic::new(format!(
             "`name` of a scheduler must consist of lower-case letters, digits, `-` and `.`, not \"{name}\""
-        ));
+        )));
     }
     let own = before.iter().find(|other| *other.name == *name);
     if own.is_some() && name != DEFAULT {
-        return Err(format!(
-            "`schedulers` names \"{name}\" twice\nto run several processes of one scheduler, set `replicas: 2`"
-        ));
+        return Err(Diagnostic::new(format!("`schedulers` names \"{name}\" twice"))
+            .with_plain_hint("to run several processes of one scheduler, set `replicas: 2`"));
     }
     if own.is_some() && has_default && map.contains_key("configuration") {
-        return Err(format!(
+        return Err(Diagnostic::new(format!(
             "`scheduler` and `configuration` of \"{DEFAULT}\" in `schedulers` set the same thing; use one of them"
-        ));
+        )));
     }
     let configuration = match (map.get("configuration"), own) {
         (Some(value), _) => Arc::new(scheduler_file::from_script("configuration", value, folder)?),
         (None, Some(default)) => default.configuration.clone(),
         (None, None) => {
-            return Err(format!(
+            return Err(Diagnostic::new(format!(
                 "the scheduler \"{name}\" needs a `configuration` with at least one profile that has its own \
                  schedulerName: #{{ profiles: [#{{ schedulerName: \"{name}\" }}] }}"
-            ));
+            )));
         }
     };
     Ok(Program { name: name.into(), configuration, replicas: replicas(map, "replicas", 1)? })
@@ -145,7 +149,7 @@ fn processes(programs: &[Program]) -> Result<Vec<SchedulerSpec>, String> {
 }
 
 /// Sets the name and the taint of the first node of a cluster that is like an installer's.
-pub(super) fn first_node(value: Option<&Value>, setup: &mut Setup) -> Result<(), String> {
+pub(super) fn first_node(value: Option<&Value>, setup: &mut Setup) -> Result<(), Diagnostic> {
     let Some(value) = value else { return Ok(()) };
     let mut map = value.as_object().filter(|_| setup.like.is_some()).cloned().unwrap_or_default();
     let tainted = map.remove("tainted");
@@ -157,9 +161,9 @@ pub(super) fn first_node(value: Option<&Value>, setup: &mut Setup) -> Result<(),
              {value}"
         )
     })?;
-    let name = super::node(first.clone(), &Value::Object(map))?.name;
+    let name = super::read_node(first.clone(), &Value::Object(map))?.name;
     if setup.nodes[1..].iter().any(|node| node.name == name) {
-        return Err(format!("two nodes have the name \"{name}\""));
+        return Err(format!("two nodes have the name \"{name}\"").into());
     }
     wavetank_engine::bootstrap::name_control_plane(setup, &name);
     if tainted == Some(Value::Bool(false)) {
@@ -175,7 +179,7 @@ mod tests {
     use super::super::setup;
     use super::*;
 
-    fn of(spec: Value) -> Result<Setup, String> {
+    fn of(spec: Value) -> Result<Setup, Diagnostic> {
         setup(&spec, &Context::plain())
     }
 
@@ -223,7 +227,7 @@ mod tests {
 
     #[test]
     fn errors_are_named_with_what_would_be_right() {
-        let wrong = |spec: Value| of(spec).err().unwrap_or_default();
+        let wrong = |spec: Value| of(spec).unwrap_err().to_string();
         let mine = |more: Value| {
             let mut mine = json!({"name": "mine", "configuration": {"profiles": [{"schedulerName": "mine"}]}});
             more.as_object().into_iter().flatten().for_each(|(key, value)| mine[key] = value.clone());

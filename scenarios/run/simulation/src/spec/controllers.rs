@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use diagnostics::Diagnostic;
 use serde_json::{Map, Value};
 use wavetank_engine::custom::{CustomSpec, Watched};
 use wavetank_engine::kernel::Duration;
@@ -12,12 +13,14 @@ use super::{keys, known, number, text, time};
 use crate::kinds::kind_of;
 
 /// A controller and the number of its replicas; `custom` are the kinds added by CustomResourceDefinitions.
-pub fn controller(name: &str, map: &Map<String, Value>, custom: &[Kind]) -> Result<(CustomSpec, u8), String> {
+pub fn controller(name: &str, map: &Map<String, Value>, custom: &[Kind]) -> Result<(CustomSpec, u8), Diagnostic> {
     known("controller(…)", map, keys::CONTROLLER)?;
     process_name("controller", name)?;
     let watches = match map.get("watch") {
-        None => return Err("a controller needs `watch`\nfor example watch: \"pods\"".to_owned()),
-        Some(Value::Array(items)) if items.is_empty() => return Err("`watch` is empty".to_owned()),
+        None => {
+            return Err(Diagnostic::new("a controller needs `watch`").with_plain_hint("for example watch: \"pods\""));
+        }
+        Some(Value::Array(items)) if items.is_empty() => return Err(Diagnostic::new("`watch` is empty")),
         Some(Value::Array(items)) => items.iter().map(|one| watched(one, custom)).collect::<Result<_, _>>()?,
         Some(one) => vec![watched(one, custom)?],
     };
@@ -37,19 +40,19 @@ pub fn controller(name: &str, map: &Map<String, Value>, custom: &[Kind]) -> Resu
     if let Some(period) = map.get("resync") {
         spec.resync = Duration::from_nanos(time("resync", period)?);
         if spec.resync < Duration::from_secs(1) {
-            return Err("`resync` must be at least 1s".to_owned());
+            return Err(Diagnostic::new("`resync` must be at least 1s"));
         }
     }
     match map.get("state") {
         None => {}
         Some(state @ Value::Object(_)) => spec.memory = Arc::new(state.clone()),
-        Some(other) => return Err(format!("`state` must be a map like #{{ seen: 0 }}, not {other}")),
+        Some(other) => return Err(format!("`state` must be a map like #{{ seen: 0 }}, not {other}").into()),
     }
     let replicas = small("replicas", 1, 8, 1)? as u8;
     spec.elects = match map.get("leader_election") {
         None => replicas > 1,
         Some(Value::Bool(flag)) => *flag,
-        Some(other) => return Err(format!("`leader_election` must be true or false, not {other}")),
+        Some(other) => return Err(format!("`leader_election` must be true or false, not {other}").into()),
     };
     Ok((spec, replicas))
 }
@@ -64,27 +67,27 @@ pub struct PluginSpec {
     pub weight: i64,
 }
 
-pub fn plugin(name: &str, map: &Map<String, Value>) -> Result<PluginSpec, String> {
+pub fn plugin(name: &str, map: &Map<String, Value>) -> Result<PluginSpec, Diagnostic> {
     known("scheduler_plugin(…)", map, keys::PLUGIN)?;
     if name.is_empty() || name.len() > 63 {
-        return Err("a plugin's name must have 1 to 63 characters".to_owned());
+        return Err(Diagnostic::new("a plugin's name must have 1 to 63 characters"));
     }
     let weight = match number(map, "weight")? {
         None => 1,
         Some(weight @ 1..=100) => weight as i64,
-        Some(other) => return Err(format!("`weight` must be 1 to 100, not {other}")),
+        Some(other) => return Err(format!("`weight` must be 1 to 100, not {other}").into()),
     };
     let owned = |key| Ok::<_, String>(text(map, key)?.map(str::to_owned));
     Ok(PluginSpec { scheduler: owned("scheduler")?, profile: owned("profile")?, weight })
 }
 
 /// A kind, or a map with `kind`, `labels` and `fields`.
-fn watched(value: &Value, custom: &[Kind]) -> Result<Watched, String> {
+fn watched(value: &Value, custom: &[Kind]) -> Result<Watched, Diagnostic> {
     match value {
         Value::String(kind) => Ok(Watched { kind: kind_of(kind, custom)?, labels: None, fields: None }),
         Value::Object(map) => {
             known("an entry of `watch`", map, keys::WATCH)?;
-            let kind = text(map, "kind")?.ok_or("an entry of `watch` needs a `kind`")?;
+            let kind = text(map, "kind")?.ok_or_else(|| Diagnostic::new("an entry of `watch` needs a `kind`"))?;
             let labels = text(map, "labels")?.map(|text| {
                 text.parse::<Selector>().map_err(|error| format!("the selector \"{text}\" cannot be read: {error}"))
             });
@@ -94,16 +97,16 @@ fn watched(value: &Value, custom: &[Kind]) -> Result<Watched, String> {
             });
             Ok(Watched { kind: kind_of(kind, custom)?, labels: labels.transpose()?, fields: fields.transpose()? })
         }
-        other => Err(format!(
+        other => Err(Diagnostic::new(format!(
             "`watch` must be a kind like \"pods\", or #{{ kind: \"pods\", labels: \"app=web\" }}, not {other}"
-        )),
+        ))),
     }
 }
 
-fn kinds(map: &Map<String, Value>, key: &str, custom: &[Kind]) -> Result<Vec<Kind>, String> {
+fn kinds(map: &Map<String, Value>, key: &str, custom: &[Kind]) -> Result<Vec<Kind>, Diagnostic> {
     let one = |value: &Value| match value {
         Value::String(kind) => kind_of(kind, custom),
-        other => Err(format!("`{key}` must be a list of kinds like [\"pods\"], not {other}")),
+        other => Err(format!("`{key}` must be a list of kinds like [\"pods\"], not {other}").into()),
     };
     match map.get(key) {
         None => Ok(Vec::new()),
@@ -128,7 +131,7 @@ mod tests {
 
     use super::*;
 
-    fn of(map: Value) -> Result<(CustomSpec, u8), String> {
+    fn of(map: Value) -> Result<(CustomSpec, u8), Diagnostic> {
         controller("c", map.as_object().expect("a map"), &[])
     }
 
@@ -146,7 +149,7 @@ mod tests {
 
     #[test]
     fn errors_name_the_key_and_what_would_be_right() {
-        let error = |map| of(map).expect_err("an error");
+        let error = |map| of(map).expect_err("an error").to_string();
         assert!(error(json!({})).contains("watch: \"pods\""));
         assert!(error(json!({"watch": "pod", "wrokers": 2})).contains("did you mean `workers`?"));
         assert!(error(json!({"watch": "pdos"})).contains("pods"));

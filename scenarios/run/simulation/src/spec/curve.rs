@@ -1,5 +1,6 @@
 //! Parses an amount that may change over time: a quantity, a table of points, or a file of samples.
 
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use inputs::samples::{self, Choice, Measure, Samples, TimeUnit};
 use serde_json::{Map, Value};
@@ -91,7 +92,7 @@ impl<'a> Amounts<'a> {
     }
 
     /// Parses the value of `key`.
-    pub fn read(&self, key: &str, value: &Value, measure: Measure) -> Result<Amount, String> {
+    pub fn read(&self, key: &str, value: &Value, measure: Measure) -> Result<Amount, Diagnostic> {
         let (points, words) = match value {
             Value::Array(points) => table(key, points, measure)?,
             Value::Object(map) => self.file(key, map, measure)?,
@@ -107,22 +108,20 @@ impl<'a> Amounts<'a> {
         let last = points.last().map_or(0, |(at, _)| at.as_nanos());
         let repeat = duration::text(self.repeat.map_or(0, Duration::as_nanos));
         let curve = Curve::new(points, self.steps, self.repeat).map_err(|error| match error {
-            CurveError::Repeat => {
-                format!(
-                    "`repeat` must be at least {}, the time of the last point of `{key}`, not {repeat}",
-                    duration::text(last)
-                )
-            }
-            CurveError::Often => format!("`repeat` must be at least 1s, not {repeat}"),
-            error => format!(
-                "`{key}`: {error}\neach point is a pair of a time, measured from the call, and an amount: {}",
+            CurveError::Repeat => Diagnostic::new(format!(
+                "`repeat` must be at least {}, the time of the last point of `{key}`, not {repeat}",
+                duration::text(last)
+            )),
+            CurveError::Often => Diagnostic::new(format!("`repeat` must be at least 1s, not {repeat}")),
+            error => Diagnostic::new(format!("`{key}`: {error}")).with_plain_hint(format!(
+                "each point is a pair of a time, measured from the call, and an amount: {}",
                 point(measure)
-            ),
+            )),
         })?;
         Ok(Amount { curve, peak, words })
     }
 
-    fn file(&self, key: &str, map: &Map<String, Value>, measure: Measure) -> Result<(Points, String), String> {
+    fn file(&self, key: &str, map: &Map<String, Value>, measure: Measure) -> Result<(Points, String), Diagnostic> {
         known(&format!("`{key}` as a map"), map, FILE)?;
         let file = text(map, "file")?
             .ok_or_else(|| format!("when `{key}` is a map, it must name a file: #{{ file: \"load.csv\" }}"))?;
@@ -136,7 +135,7 @@ impl<'a> Amounts<'a> {
         let values = || read.points.iter().map(|(_, value)| value * times);
         let (minimum, maximum) = (values().fold(f64::INFINITY, f64::min), values().fold(0.0, f64::max));
         if maximum * units(measure) >= i64::MAX as f64 {
-            return Err(format!("{file}: the value {maximum:e} is too large for `{key}`"));
+            return Err(format!("{file}: the value {maximum:e} is too large for `{key}`").into());
         }
         let mut words =
             format!("from {file}{}", read.name.as_ref().map(|name| format!(", {name}")).unwrap_or_default());
@@ -164,15 +163,17 @@ impl<'a> Amounts<'a> {
     }
 
     /// Reads a file as the settings in its map say.
-    fn samples(&self, file: &str, map: &Map<String, Value>, measure: Measure) -> Result<Samples, String> {
+    fn samples(&self, file: &str, map: &Map<String, Value>, measure: Measure) -> Result<Samples, Diagnostic> {
         let decimal = match text(map, "decimal")? {
             Some(other) if other != "." && other != "," => {
-                return Err(format!("`decimal` must be \".\" or \",\", not \"{other}\""));
+                return Err(format!("`decimal` must be \".\" or \",\", not \"{other}\"").into());
             }
             mark => mark.and_then(|mark| mark.chars().next()),
         };
         let name = match (map.get("column"), map.get("series")) {
-            (Some(_), Some(_)) => return Err("`column` and `series` mean the same: give only one of them".to_owned()),
+            (Some(_), Some(_)) => {
+                return Err(Diagnostic::new("`column` and `series` mean the same: give only one of them"));
+            }
             (column, series) => column.or(series).map(plain),
         };
         let labels = map.get("labels").map(|labels| match labels {
@@ -193,13 +194,13 @@ impl<'a> Amounts<'a> {
             times: map.get("times").and_then(Value::as_f64),
         };
         if choice.max_gap.is_some() && !choice.sum {
-            return Err("`max_gap` needs `sum: true`: gaps in a single series are always filled in".to_owned());
+            return Err(Diagnostic::new("`max_gap` needs `sum: true`: gaps in a single series are always filled in"));
         }
         if choice.counter == Some(true) && measure == Measure::Memory {
-            return Err("`counter: true` gives a rate, so it cannot be used for memory".to_owned());
+            return Err(Diagnostic::new("`counter: true` gives a rate, so it cannot be used for memory"));
         }
 
-        samples::read(self.folder, file, measure, &choice).map_err(|error| error.to_string())
+        samples::read(self.folder, file, measure, &choice).map_err(|error| error.diagnostic())
     }
 }
 

@@ -1,5 +1,6 @@
 //! Parses the resource demand of pods, and the settings of the metrics server that measures their usage.
 
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use inputs::samples::Measure;
 use serde_json::{Value, json};
@@ -11,7 +12,7 @@ use super::curve::Amounts;
 use super::{keys, known, time};
 
 /// Parses `metrics_server`: the scrape interval; `None` without a metrics server.
-pub(super) fn metrics_server(value: Option<&Value>) -> Result<Option<Duration>, String> {
+pub(super) fn metrics_server(value: Option<&Value>) -> Result<Option<Duration>, Diagnostic> {
     let resolution = match value {
         None | Some(Value::Bool(false)) => return Ok(None),
         Some(Value::Bool(true)) => return Ok(Some(RESOLUTION)),
@@ -23,33 +24,34 @@ pub(super) fn metrics_server(value: Option<&Value>) -> Result<Option<Duration>, 
             }
         }
         Some(other) => {
-            return Err(format!(
+            return Err(Diagnostic::new(format!(
                 "`metrics_server` must be true, false, or a map like #{{ resolution: \"15s\" }}, not {other}"
-            ));
+            )));
         }
     };
     // metrics-server itself requires: "metric-resolution should be a time duration at least 10s".
     if resolution < Duration::from_secs(10) {
-        return Err("`resolution` must be at least 10s, because the kubelet does not measure more often".to_owned());
+        return Err(Diagnostic::new(
+            "`resolution` must be at least 10s, because the kubelet does not measure more often",
+        ));
     }
     Ok(Some(resolution))
 }
 
 /// Parses the second argument of `demand`, and describes it in words. Files are read from `folder`.
-pub fn demand(value: &Value, folder: &Folder) -> Result<(Demand, String), String> {
+pub fn demand(value: &Value, folder: &Folder) -> Result<(Demand, String), Diagnostic> {
     let map = match value {
         Value::Object(map) => map,
         Value::String(_) | Value::Number(_) => return demand(&json!({ "cpu": value }), folder),
         _ => {
             let right = "a CPU quantity like \"500m\", a file like \"cpu.csv\", or a map like \
                 #{ cpu: [[\"0s\", \"200m\"], [\"2m\", \"1500m\"]] }";
-            return Err(format!("a demand is {right}, not {value}"));
+            return Err(format!("a demand is {right}, not {value}").into());
         }
     };
     if map.contains_key("file") {
-        return Err("`file` must be inside the key of a resource, such as `cpu`\nwrite #{ cpu: #{ file: \"cpu.csv\", \
-                    column: \"web\" } }"
-            .to_owned());
+        return Err(Diagnostic::new("`file` must be inside the key of a resource, such as `cpu`")
+            .with_plain_hint("write #{ cpu: #{ file: \"cpu.csv\", column: \"web\" } }"));
     }
     known("demand(…)", map, keys::DEMAND)?;
     let amounts = Amounts::of(map, folder)?;
@@ -58,7 +60,7 @@ pub fn demand(value: &Value, folder: &Folder) -> Result<(Demand, String), String
         let Some(value) = map.get(key) else { return Ok(Curve::default()) };
         let amount = amounts.read(key, value, measure)?;
         parts.push(format!("{} {}", key.replace('_', " "), amount.words));
-        Ok::<_, String>(amount.curve)
+        Ok::<_, Diagnostic>(amount.curve)
     };
     let demand = Demand {
         cpu: read("cpu", Measure::Cpu)?,
@@ -74,7 +76,7 @@ pub fn demand(value: &Value, folder: &Folder) -> Result<(Demand, String), String
 mod tests {
     use super::*;
 
-    fn demand(value: &Value) -> Result<(Demand, String), String> {
+    fn demand(value: &Value) -> Result<(Demand, String), Diagnostic> {
         super::demand(value, &inputs::files::UserFiles::real().folder(""))
     }
 
@@ -104,7 +106,7 @@ mod tests {
             (json!({"cpu": [["0s", "1"]], "repeat": "1ms"}), "`repeat` must be at least 1s, not 1ms"),
             (json!({"cpu": "1", "shape": "round"}), "\"linear\" or \"steps\""),
         ] {
-            let text = demand(&value).err().unwrap_or_default();
+            let text = demand(&value).unwrap_err().to_string();
             assert!(text.contains(part), "{value}: {text}");
         }
     }
@@ -114,7 +116,7 @@ mod tests {
         let read = |value| metrics_server(Some(&value));
         assert_eq!((metrics_server(None), read(json!(true))), (Ok(None), Ok(Some(RESOLUTION))));
         assert_eq!(read(json!({"resolution": "1m"})), Ok(Some(Duration::from_secs(60))));
-        assert!(read(json!({"resolution": "1s"})).is_err_and(|text| text.contains("at least 10s")));
-        assert!(read(json!("yes")).is_err_and(|text| text.contains("true, false, or a map")));
+        assert!(read(json!({"resolution": "1s"})).is_err_and(|why| why.to_string().contains("at least 10s")));
+        assert!(read(json!("yes")).is_err_and(|why| why.to_string().contains("true, false, or a map")));
     }
 }

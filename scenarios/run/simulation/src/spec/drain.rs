@@ -1,5 +1,6 @@
 //! Parses the options of `drain_nodes`, and the cluster's `eviction_order`.
 
+use diagnostics::Diagnostic;
 use kubectl::EvictionOrder;
 use serde_json::{Map, Value};
 
@@ -27,9 +28,9 @@ pub struct DrainSpec {
     pub only_label: Option<&'static str>,
 }
 
-pub fn drain(value: &Value) -> Result<DrainSpec, String> {
+pub fn drain(value: &Value) -> Result<DrainSpec, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("the options of a drain must be a map like #{{ timeout: \"15m\" }}, not {value}"));
+        return Err(format!("the options of a drain must be a map like #{{ timeout: \"15m\" }}, not {value}").into());
     };
     known("a drain", map, KEYS)?;
 

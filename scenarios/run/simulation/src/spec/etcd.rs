@@ -1,5 +1,6 @@
 //! Parses the number of etcd's members, and their disks.
 
+use diagnostics::Diagnostic;
 use serde_json::{Map, Value};
 use wavetank_engine::etcd::EtcdSettings;
 use wavetank_engine::kernel::Duration;
@@ -19,7 +20,7 @@ pub struct DiskSpeed {
 const MEMBERS: [u64; 4] = [1, 3, 5, 7];
 
 /// Parses `etcd`, a number or a map, into the settings; returns the number of members.
-pub(super) fn etcd(value: Option<&Value>, settings: &mut EtcdSettings) -> Result<u8, String> {
+pub(super) fn etcd(value: Option<&Value>, settings: &mut EtcdSettings) -> Result<u8, Diagnostic> {
     let empty = Map::new();
     let (members, map) = match value {
         None => (1, &empty),
@@ -27,14 +28,14 @@ pub(super) fn etcd(value: Option<&Value>, settings: &mut EtcdSettings) -> Result
         Some(value) => match value.as_u64() {
             Some(members) => (members, &empty),
             None => {
-                return Err(format!(
+                return Err(Diagnostic::new(format!(
                     "`etcd` must be the number of members, or a map like #{{ members: 3 }}, not {value}"
-                ));
+                )));
             }
         },
     };
     if !MEMBERS.contains(&members) {
-        return Err(format!("`etcd` must have 1, 3, 5 or 7 members, not {members}"));
+        return Err(format!("`etcd` must have 1, 3, 5 or 7 members, not {members}").into());
     }
     known("`etcd`", map, keys::ETCD)?;
     let mut map = map.clone();
@@ -55,12 +56,12 @@ pub(super) fn etcd(value: Option<&Value>, settings: &mut EtcdSettings) -> Result
 }
 
 /// Parses the argument of `disk`.
-pub fn disk(value: &Value) -> Result<DiskSpeed, String> {
+pub fn disk(value: &Value) -> Result<DiskSpeed, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("a disk must be a map like #{{ fsync: \"45ms\" }}, not {value}"));
+        return Err(format!("a disk must be a map like #{{ fsync: \"45ms\" }}, not {value}").into());
     };
     known("a disk", map, keys::DISK)?;
-    disk_of(map)
+    Ok(disk_of(map)?)
 }
 
 fn disk_of(map: &Map<String, Value>) -> Result<DiskSpeed, String> {
@@ -84,7 +85,7 @@ mod tests {
 
     use super::*;
 
-    fn of(value: Value) -> Result<(u8, EtcdSettings), String> {
+    fn of(value: Value) -> Result<(u8, EtcdSettings), Diagnostic> {
         let setup = crate::spec::setup(&json!({"etcd": value}), &crate::spec::Context::plain())?;
         Ok((setup.etcd_members, setup.profile.etcd))
     }
@@ -117,7 +118,7 @@ mod tests {
             (json!({"election": "200ms"}), "five times"),
             (json!({"fsync": "0ms"}), "longer than 0s"),
         ] {
-            let text = of(value.clone()).err().unwrap_or_default();
+            let text = of(value.clone()).unwrap_err().to_string();
             assert!(text.contains(part), "{value}: {text}");
         }
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use container_data::Notice;
 use container_data::images::PullOutcome;
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_engine::container::images::{self, Base, Creation, Image, Images, Line, Needs, Page, Service};
@@ -17,33 +18,36 @@ use crate::{duration, hints};
 struct ImageError {
     image: String,
     key: String,
-    text: String,
+    why: Box<Diagnostic>,
 }
 
 /// The value of `images` in `cluster(#{ … })`.
 ///
 /// # Errors
 /// The file cannot be read, or a key or value is wrong: with its line, and the nearest key.
-pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, String> {
+pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, Diagnostic> {
     let (place, text) = match value {
         Value::String(text) if text.contains('\n') => ("`images`".to_owned(), text.clone()),
         Value::String(path) => {
             let text = folder.read(path).map_err(|problem| {
-                format!(
-                    "`images`: cannot read the file \"{path}\": {problem}\n\
-                     a string of one line names a file in the script's folder; a string of several lines is the YAML itself"
+                Diagnostic::new(format!("`images`: cannot read the file \"{path}\": {problem}")).with_plain_hint(
+                    "a string of one line names a file in the script's folder; a string of several lines is the \
+                     YAML itself",
                 )
             })?;
             (format!("`images`: {path}"), text)
         }
-        Value::Object(map) => return all(map).map_err(|error| format!("`images`: {}", error.text)),
-        other => return Err(format!("`images` must be a file name, YAML or a map of images, not {other}")),
+        Value::Object(map) => return all(map).map_err(|error| error.why.with_context("`images`")),
+        other => return Err(format!("`images` must be a file name, YAML or a map of images, not {other}").into()),
     };
     let document = images::read_yaml(&text).map_err(|error| format!("{place}: {error}"))?;
     let Value::Object(map) = &document else {
-        return Err(format!("{place}: a map of images is expected, such as `shop/api: {{ports: [8080]}}`"));
+        return Err(format!("{place}: a map of images is expected, such as `shop/api: {{ports: [8080]}}`").into());
     };
-    all(map).map_err(|error| format!("{place}: line {}: {}", error.line(&text), error.text))
+    all(map).map_err(|error| {
+        let line = error.line(&text);
+        error.why.with_context(format!("{place}: line {line}"))
+    })
 }
 
 /// The map of images in a file or a YAML text; `None` for other values, and if it cannot be read.
@@ -55,6 +59,10 @@ pub fn in_text(value: &Value, folder: &Folder) -> Option<Value> {
 }
 
 impl ImageError {
+    fn new(image: &str, key: &str, why: impl Into<Diagnostic>) -> Self {
+        ImageError { image: image.to_owned(), key: key.to_owned(), why: Box::new(why.into()) }
+    }
+
     /// The first line below the image's name that has the key; that of the name if there is none.
     fn line(&self, text: &str) -> usize {
         let unquoted = |line: &str| line.replace(['"', '\''], "");
@@ -86,12 +94,12 @@ fn all(map: &Map<String, Value>) -> Result<Images, ImageError> {
     for (name, value) in map {
         let entry = entry(name, value)?;
         if let Some(creates) = value.get("creates") {
-            let wrong = |text| ImageError { image: name.clone(), key: "creates".to_owned(), text };
+            let wrong = |text| ImageError::new(name, "creates", text);
             all_creations.extend(creations(&entry.image, creates).map_err(wrong)?);
         }
         if let Some(pull) = value.get("pull") {
             let text = format!("`pull` must be \"works\", \"fails\" or \"hangs\", not {pull}");
-            let wrong = ImageError { image: name.clone(), key: "pull".to_owned(), text };
+            let wrong = ImageError::new(name, "pull", text);
             pulls.push((entry.image.clone(), pull_outcome(pull).ok_or(wrong)?));
         }
         // Neither a pull nor what one command creates says anything of the image's other programs.
@@ -109,7 +117,7 @@ fn all(map: &Map<String, Value>) -> Result<Images, ImageError> {
     images.set_creations(all_creations);
     images.set_pull_outcomes(pulls);
     let whole = entries.iter().filter(|entry| !entry.is_partial).map(|entry| entry.image.clone());
-    images.add(whole.collect()).map_err(|(image, text)| ImageError { image, key: "like".to_owned(), text })?;
+    images.add(whole.collect()).map_err(|(image, text)| ImageError::new(&image, "like", text))?;
     images.set_described_servers(entries.iter().map(|it| (it.image.clone(), server_of(it, &entries))).collect());
     Ok(images)
 }
@@ -129,14 +137,15 @@ const SERVER: [&str; 6] = ["pages", "log", "starts", "stop", "ends", "needs"];
 const PARTIAL: [&str; 7] = ["partial", "pull", "ports", "pages", "starts", "stop", "creates"];
 
 fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
-    let wrong = |key: &str, text: String| ImageError { image: name.to_owned(), key: key.to_owned(), text };
+    let wrong = |key: &str, text: String| ImageError::new(name, key, text);
     let Value::Object(map) = value else {
         return Err(wrong("", format!("`{name}` must be a map like #{{ ports: [8080] }}, not {value}")));
     };
     if let Some(key) = map.keys().find(|key| keys::IMAGE_PROGRAM.iter().all(|known| known.name != **key)) {
         let all: Vec<&str> = keys::IMAGE_PROGRAM.iter().map(|key: &Key| key.name).collect();
         let hint = hints::did_you_mean(key, all.iter().copied()).unwrap_or_default();
-        return Err(wrong(key, format!("image `{name}` has no key `{key}`; the keys are {}\n{hint}", all.join(", "))));
+        let message = format!("image `{name}` has no key `{key}`; the keys are {}", all.join(", "));
+        return Err(ImageError::new(name, key, Diagnostic::new(message).with_plain_hint(hint)));
     }
     let is_partial = super::flag(map, "partial").map_err(|text| wrong("partial", text))?;
     if let Some(key) = map.keys().find(|key| is_partial && !PARTIAL.contains(&key.as_str())) {
@@ -154,7 +163,7 @@ fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
         _ => (name, ""),
     };
     let mut image = Image { names: vec![image_name.to_owned()], tags: tags.to_owned(), ..Image::default() };
-    let read = |key: &str, image: &mut Image, service: &mut Service| -> Result<(), String> {
+    let read = |key: &str, image: &mut Image, service: &mut Service| -> Result<(), Diagnostic> {
         let Some(value) = map.get(key) else { return Ok(()) };
         match key {
             "like" => image.like = text(key, value)?,
@@ -172,7 +181,9 @@ fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
             "starts" => service.ready = seconds(key, value)?,
             "ends" => {
                 let Ok((after, Some(code))) = end(value) else {
-                    return Err(format!("`ends` must be a string like \"exit 1\" or \"10s exit 1\", not {value}"));
+                    return Err(
+                        format!("`ends` must be a string like \"exit 1\" or \"10s exit 1\", not {value}").into()
+                    );
                 };
                 // A program exits after the last line of its log, so an empty line marks the time.
                 let after = service.log.last().map_or(after, |last| last.after.max(after));
@@ -185,7 +196,7 @@ fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
                 image.probes_apart = match value.as_str() {
                     Some("apart") => true,
                     Some("queued") => false,
-                    _ => return Err(format!("`probes` must be \"queued\" or \"apart\", not {value}")),
+                    _ => return Err(format!("`probes` must be \"queued\" or \"apart\", not {value}").into()),
                 }
             }
             _ => (service.stops, service.exit) = end(value)?,
@@ -194,7 +205,7 @@ fn entry(name: &str, value: &Value) -> Result<Entry, ImageError> {
     };
     let mut service = Service { exit: Some(0), health: true, ..Service::default() };
     for key in keys::IMAGE_PROGRAM {
-        read(key.name, &mut image, &mut service).map_err(|text| wrong(key.name, text))?;
+        read(key.name, &mut image, &mut service).map_err(|why| ImageError::new(name, key.name, why))?;
     }
 
     service.ports.clone_from(&image.ports);
@@ -294,7 +305,7 @@ fn pairs(key: &str, value: &Value) -> Result<BTreeMap<String, String>, String> {
     map.iter().map(pair).collect()
 }
 
-fn base(value: &Value) -> Result<Base, String> {
+fn base(value: &Value) -> Result<Base, Diagnostic> {
     const ALL: [(&str, Base); 5] = [
         ("alpine", Base::Alpine),
         ("busybox", Base::Busybox),
@@ -305,11 +316,8 @@ fn base(value: &Value) -> Result<Base, String> {
     let found = ALL.iter().find(|(name, _)| value == name).map(|(_, base)| *base);
     found.ok_or_else(|| {
         let hint = value.as_str().and_then(|word| hints::did_you_mean(word, ALL.map(|(name, _)| name)));
-        format!(
-            "`base` must be one of {}, not {value}\n{}",
-            ALL.map(|(name, _)| name).join(", "),
-            hint.unwrap_or_default()
-        )
+        let names = ALL.map(|(name, _)| name).join(", ");
+        Diagnostic::new(format!("`base` must be one of {names}, not {value}")).with_plain_hint(hint.unwrap_or_default())
     })
 }
 
@@ -382,7 +390,7 @@ shop/api:
 shop/web:2: {like: nginx, env: {THEME: dark}}
 ";
 
-    fn of(value: Value) -> Result<Images, String> {
+    fn of(value: Value) -> Result<Images, Diagnostic> {
         from_script(&value, &inputs::files::UserFiles::real().folder(std::env::temp_dir()))
     }
 
@@ -403,7 +411,7 @@ shop/web:2: {like: nginx, env: {THEME: dark}}
 
     #[test]
     fn an_error_has_its_line_and_the_nearest_key() {
-        let wrong = |from: &str, to: &str| of(json!(SHOP.replace(from, to))).err().unwrap_or_default();
+        let wrong = |from: &str, to: &str| of(json!(SHOP.replace(from, to))).unwrap_err().to_string();
         let text = wrong("ports:", "prots:");
         assert!(text.starts_with("`images`: line 4: image `shop/api` has no key `prots`"), "{text}");
         assert!(text.contains("did you mean `ports`?"), "{text}");
@@ -412,9 +420,11 @@ shop/web:2: {like: nginx, env: {THEME: dark}}
         assert!(wrong("like: nginx", "like: ngnix").starts_with("`images`: line 9: there is no image `ngnix`"));
         assert!(wrong("like: nginx", "like: nginx, stop: 1s").contains("leave out one of them"));
         assert!(wrong("like: nginx", "partial: true").contains("`partial` leaves `env` of an image unknown"));
-        assert!(of(json!({"a": {"prots": [1]}})).is_err_and(|text| text.contains("did you mean `ports`?")));
+        assert!(of(json!({"a": {"prots": [1]}})).is_err_and(|why| why.to_string().contains("did you mean `ports`?")));
         let nameless = json!({"a": {"creates": {"init": [{"apiVersion": "v1", "kind": "Secret"}]}}});
-        assert!(of(nameless).is_err_and(|text| text.contains("`creates` has objects by words of a command")));
-        assert!(of(json!("none.yaml")).is_err_and(|text| text.contains("cannot read the file \"none.yaml\"")));
+        assert!(of(nameless).is_err_and(|why| why.to_string().contains("`creates` has objects by words of a command")));
+        assert!(
+            of(json!("none.yaml")).is_err_and(|why| why.to_string().contains("cannot read the file \"none.yaml\""))
+        );
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use diagnostics::Diagnostic;
 use import::Saved;
 use references::Manifest;
 use serde_json::{Map, Value};
@@ -14,7 +15,7 @@ use wavetank_engine::objects::{Labels, Name};
 use wavetank_engine::setup::{NodeSpec, Setup};
 
 use super::keys::{INSTANCE_TYPE, KARPENTER};
-use super::{flag, items, known, label, like, node, text, time};
+use super::{flag, items, known, label, like, read_node, text, time};
 use crate::clouds;
 
 /// Taints that tell of a node's state, not of its pool.
@@ -35,6 +36,18 @@ pub(super) enum KarpenterError {
     /// From the readers that all keys share.
     #[error("{0}")]
     Key(String),
+    /// From those of them that give hints.
+    #[error("{0}")]
+    Map(Diagnostic),
+}
+
+impl KarpenterError {
+    pub(super) fn diagnostic(&self) -> Diagnostic {
+        match self {
+            KarpenterError::Map(why) => why.clone(),
+            _ => Diagnostic::new(self),
+        }
+    }
 }
 
 use KarpenterError::Key;
@@ -72,7 +85,7 @@ pub(super) fn join(value: Option<&Value>, saved: Option<&Saved>, setup: &mut Set
         Some(Value::Object(map)) => map,
         Some(other) => return Err(KarpenterError::NoMap(other.clone())),
     };
-    known("`karpenter`", map, KARPENTER).map_err(Key)?;
+    known("`karpenter`", map, KARPENTER).map_err(KarpenterError::Map)?;
 
     // In place of a saved NodePool that cannot be read, one is assumed. Questions call that not judged.
     let of_files = saved.into_iter().flat_map(list_node_pools).filter_map(|manifest| NodePool::read(manifest).ok());
@@ -156,7 +169,7 @@ fn read_pools(map: &Map<String, Value>) -> Result<Vec<NodePool>, KarpenterError>
 fn read_type(value: &Value, known_types: &BTreeMap<Name, InstanceType>) -> Result<InstanceType, KarpenterError> {
     let wrong = || KarpenterError::Type(value.clone());
     let mut map = value.as_object().ok_or_else(wrong)?.clone();
-    known("a type in `types`", &map, INSTANCE_TYPE).map_err(Key)?;
+    known("a type in `types`", &map, INSTANCE_TYPE).map_err(KarpenterError::Map)?;
     let name = text(&map, "name").map_err(Key)?.ok_or_else(wrong)?.to_owned();
     let to_price = |price: Value| {
         let dollars = price.as_f64().filter(|dollars| (0.0..=1e6).contains(dollars));
@@ -175,7 +188,7 @@ fn read_type(value: &Value, known_types: &BTreeMap<Name, InstanceType>) -> Resul
         }
         None => return Err(wrong()),
     };
-    let machine = node(machine, &Value::Object(map)).map_err(Key)?;
+    let machine = read_node(machine, &Value::Object(map)).map_err(KarpenterError::Map)?;
     Ok(InstanceType::new(&name, machine, price.or(old.map(|old| old.price))))
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use diagnostics::Diagnostic;
 use serde_json::{Map, Value};
 use wavetank_engine::kubelet::{Amount, KubeletConfiguration, Signal};
 use wavetank_engine::objects::Name;
@@ -51,9 +52,9 @@ pub(super) fn image_sizes(value: &Value) -> Result<BTreeMap<Name, u64>, String> 
 }
 
 /// Parses the argument of `node_pressure`.
-pub fn pressure(value: &Value) -> Result<BTreeMap<Signal, Amount>, String> {
+pub fn pressure(value: &Value) -> Result<BTreeMap<Signal, Amount>, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("pressure must be a map like #{{ memory_available: \"50Mi\" }}, not {value}"));
+        return Err(format!("pressure must be a map like #{{ memory_available: \"50Mi\" }}, not {value}").into());
     };
     known("node_pressure(…)", map, keys::PRESSURE)?;
     let entry = |(key, value): (&String, &Value)| {
@@ -68,7 +69,8 @@ pub fn pressure(value: &Value) -> Result<BTreeMap<Signal, Amount>, String> {
         Ok((signal, amount(key, &text)?))
     };
     match map.is_empty() {
-        true => Err("node_pressure(…) needs at least one resource\nto end it, use node_relief(…)".to_owned()),
+        true => Err(Diagnostic::new("node_pressure(…) needs at least one resource")
+            .with_plain_hint("to end it, use node_relief(…)")),
         false => map.iter().map(entry).collect(),
     }
 }
@@ -88,7 +90,7 @@ mod tests {
 
     use super::*;
 
-    fn of(value: Value) -> Result<KubeletConfiguration, String> {
+    fn of(value: Value) -> Result<KubeletConfiguration, Diagnostic> {
         crate::spec::setup(&json!({"kubelet": value}), &crate::spec::Context::plain()).map(|setup| setup.kubelet)
     }
 
@@ -107,7 +109,7 @@ mod tests {
 
     #[test]
     fn errors_say_what_would_be_right() {
-        let wrong = |value: Value| of(value).err().unwrap_or_default();
+        let wrong = |value: Value| of(value).unwrap_err().to_string();
         assert!(wrong(json!({"eviction_hard": {"memory": "5%"}})).contains("memory.available"));
         assert!(wrong(json!({"eviction_soft": {"memory.available": "5%"}})).contains("500Mi for 90s"));
         assert!(wrong(json!({"eviction_hard": {"memory.available": "much"}})).contains("\"10%\""));
@@ -116,8 +118,8 @@ mod tests {
         assert!(wrong(json!({"shared_layers": 2})).contains("from 0 to 1"));
         let short = json!({"shutdown_grace_period": "5s", "shutdown_grace_period_critical_pods": "10s"});
         assert!(wrong(short).contains("cannot be longer than"));
-        assert!(pressure(&json!({"memory": "1"})).is_err_and(|why| why.contains("memory_available")));
-        assert!(pressure(&json!({})).is_err_and(|why| why.contains("node_relief")));
+        assert!(pressure(&json!({"memory": "1"})).is_err_and(|why| why.to_string().contains("memory_available")));
+        assert!(pressure(&json!({})).is_err_and(|why| why.to_string().contains("node_relief")));
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Parses the settings of a load on the API server.
 
+use diagnostics::Diagnostic;
 use serde_json::Value;
 use wavetank_engine::apiserver::validation::names;
 use wavetank_engine::kernel::Duration;
@@ -30,9 +31,9 @@ pub struct LoadSpec {
 }
 
 /// Parses the argument of `load`.
-pub fn load(value: &Value) -> Result<LoadSpec, String> {
+pub fn load(value: &Value) -> Result<LoadSpec, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("a load must be a map like #{{ rate: 20 }}, not {value}"));
+        return Err(format!("a load must be a map like #{{ rate: 20 }}, not {value}").into());
     };
     known("load(…)", map, keys::LOAD)?;
     let rate = match map.get("rate") {
@@ -47,7 +48,7 @@ pub fn load(value: &Value) -> Result<LoadSpec, String> {
         Some(size) => quantity_bytes("size", size)?,
     };
     if size > MAX_SIZE {
-        return Err(format!("`size` must be at most 1Mi, the maximum size of a ConfigMap, not {size} bytes"));
+        return Err(format!("`size` must be at most 1Mi, the maximum size of a ConfigMap, not {size} bytes").into());
     }
     let positive = |key: &str, default: u64| match number(map, key)? {
         Some(0) => Err(format!("`{key}` must be at least 1")),
@@ -57,7 +58,7 @@ pub fn load(value: &Value) -> Result<LoadSpec, String> {
     let name = word(map, "name")?.unwrap_or("load");
     let namespace = word(map, "namespace")?.unwrap_or("default");
     if !names::dns_subdomain(&format!("{name}-0")).is_empty() {
-        return Err(format!("`name` must consist of lower-case letters, digits, `-` and `.`, not \"{name}\""));
+        return Err(format!("`name` must consist of lower-case letters, digits, `-` and `.`, not \"{name}\"").into());
     }
     Ok(LoadSpec {
         name: name.to_owned(),
@@ -101,7 +102,7 @@ mod tests {
             (json!({"sise": "1Ki"}), "size"),
             (json!({"name": "A"}), "lower-case"),
         ] {
-            let text = load(&value).err().unwrap_or_default();
+            let text = load(&value).unwrap_err().to_string();
             assert!(text.contains(part), "{value}: {text}");
         }
     }

@@ -1,5 +1,6 @@
 //! The keys of `cluster(…)` about the cluster around manifests: `pools`, `operators` and `namespace`.
 
+use diagnostics::Diagnostic;
 use import::derive::Options;
 use import::operators::Descriptions;
 use objects::labels::ZONE;
@@ -20,12 +21,12 @@ pub fn options(map: &Map<String, Value>) -> Result<Options, String> {
 }
 
 /// The list for `nodes` that `pools` stands for.
-pub(super) fn nodes_of_pools(map: &Map<String, Value>) -> Result<Option<Value>, String> {
+pub(super) fn nodes_of_pools(map: &Map<String, Value>) -> Result<Option<Value>, Diagnostic> {
     if !map.contains_key("pools") {
         return Ok(None);
     }
     if map.contains_key("nodes") {
-        return Err("`pools` and `nodes` cannot be used together: both describe the nodes".to_owned());
+        return Err(Diagnostic::new("`pools` and `nodes` cannot be used together: both describe the nodes"));
     }
 
     let mut nodes = Vec::new();
@@ -35,14 +36,14 @@ pub(super) fn nodes_of_pools(map: &Map<String, Value>) -> Result<Option<Value>, 
         add_pool(pool, &mut nodes)?;
     }
     if nodes.is_empty() {
-        return Err("`pools` has no node".to_owned());
+        return Err(Diagnostic::new("`pools` has no node"));
     }
     Ok(Some(nodes.into()))
 }
 
-fn add_pool(pool: &Map<String, Value>, nodes: &mut Vec<Value>) -> Result<(), String> {
+fn add_pool(pool: &Map<String, Value>, nodes: &mut Vec<Value>) -> Result<(), Diagnostic> {
     known("a pool in `pools`", pool, keys::POOL)?;
-    let name = text(pool, "name")?.ok_or("a pool needs a `name`")?;
+    let name = text(pool, "name")?.ok_or_else(|| Diagnostic::new("a pool needs a `name`"))?;
 
     let mut zones = items(pool, "zones", "[\"a\", \"b\"]")?.to_vec();
     let labelled = fields(pool, "labels", "#{ disk: \"ssd\" }")?.into_iter().find(|(key, _)| *key == ZONE);
@@ -52,7 +53,7 @@ fn add_pool(pool: &Map<String, Value>, nodes: &mut Vec<Value>) -> Result<(), Str
 
     let count = number(pool, "count")?.unwrap_or(zones.len() as u64);
     if count.saturating_add(nodes.len() as u64) > MAX_NODES {
-        return Err(format!("`count` of all pools together must be at most {MAX_NODES}"));
+        return Err(format!("`count` of all pools together must be at most {MAX_NODES}").into());
     }
 
     let shared = pool.iter().filter(|(key, _)| !["count", "zones"].contains(&key.as_str()));

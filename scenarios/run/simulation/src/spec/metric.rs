@@ -1,5 +1,6 @@
 //! Parses the arguments of `external_metric` and `custom_metric`.
 
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use inputs::samples::Measure;
 use serde_json::{Map, Value};
@@ -29,15 +30,15 @@ pub struct MetricSpec {
 }
 
 /// Parses a name with flags, such as `queue_depth -n shop -l queue=orders`, and the value.
-pub fn metric(named: &str, value: &Value, folder: &Folder) -> Result<MetricSpec, String> {
+pub fn metric(named: &str, value: &Value, folder: &Folder) -> Result<MetricSpec, Diagnostic> {
     // The name is kept from the parser of targets, which would take `job:requests:rate5m` for one with a namespace.
     let mut words = named.split_whitespace();
     let name = words.next().unwrap_or_default();
-    let flags = Target::of_words(["metric"].into_iter().chain(words)).map_err(|error| error.to_string())?;
+    let flags = Target::of_words(["metric"].into_iter().chain(words)).map_err(|error| error.diagnostic())?;
     if name.is_empty() || name.starts_with('-') || name.contains(['{', '/']) || flags.object != "metric" {
         let form =
             "write the name that the autoscaler uses for it, followed by any labels: \"queue_depth -l queue=orders\"";
-        return Err(format!("\"{named}\" names no metric\n{form}"));
+        return Err(Diagnostic::new(format!("\"{named}\" names no metric")).with_plain_hint(form));
     }
     let labels = flags.selector.as_deref().map(labels).transpose()?.unwrap_or_default();
     let namespace = flags.namespace.filter(|namespace| namespace != ALL_NAMESPACES);
@@ -54,7 +55,7 @@ fn labels(text: &str) -> Result<Labels, String> {
     pairs.collect()
 }
 
-fn amount(value: &Value, folder: &Folder) -> Result<Amount, String> {
+fn amount(value: &Value, folder: &Folder) -> Result<Amount, Diagnostic> {
     let empty = Map::new();
     let (map, value) = match value {
         Value::Object(map) if map.contains_key("file") => {
@@ -64,7 +65,12 @@ fn amount(value: &Value, folder: &Folder) -> Result<Amount, String> {
         }
         Value::Object(map) => {
             known("the map of a metric", map, METRIC)?;
-            (map, map.get("value").cloned().ok_or("the map of a metric needs `value` or `file`")?)
+            (
+                map,
+                map.get("value")
+                    .cloned()
+                    .ok_or_else(|| Diagnostic::new("the map of a metric needs `value` or `file`"))?,
+            )
         }
         other => (&empty, other.clone()),
     };

@@ -1,5 +1,6 @@
 //! Parses `network` of a cluster, and `dns` of traffic.
 
+use diagnostics::Diagnostic;
 use serde_json::Value;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::pod_network::{MAX_POD_ADDRESSES, NetworkSettings};
@@ -73,12 +74,12 @@ pub const DNS: &[Key] = &[
 const TTL: Duration = Duration::from_secs(30);
 const SECOND: u64 = 1_000_000_000;
 
-pub(super) fn network(value: Option<&Value>) -> Result<NetworkSettings, String> {
+pub(super) fn network(value: Option<&Value>) -> Result<NetworkSettings, Diagnostic> {
     let mut settings = NetworkSettings::default();
     let map = match value {
         None => return Ok(settings),
         Some(Value::Object(map)) => map,
-        Some(other) => return Err(format!("`network` must be a map like #{{ policies: true }}, not {other}")),
+        Some(other) => return Err(format!("`network` must be a map like #{{ policies: true }}, not {other}").into()),
     };
     known("`network`", map, NETWORK)?;
     let bounded = |key: &str, maximum: u64| match number(map, key)? {
@@ -95,10 +96,10 @@ pub(super) fn network(value: Option<&Value>) -> Result<NetworkSettings, String> 
     settings.spare_addresses = match number(map, "spare_addresses")? {
         None => 0,
         Some(_) if settings.subnet_addresses.is_none() => {
-            return Err("`spare_addresses` works only together with `subnet_addresses`".to_owned());
+            return Err(Diagnostic::new("`spare_addresses` works only together with `subnet_addresses`"));
         }
         Some(count) if count <= MAX_POD_ADDRESSES.into() => count as u32,
-        Some(count) => return Err(format!("`spare_addresses` must be 0 to {MAX_POD_ADDRESSES}, not {count}")),
+        Some(count) => return Err(format!("`spare_addresses` must be 0 to {MAX_POD_ADDRESSES}, not {count}").into()),
     };
     if let Some(count) = bounded("health_check_failures", 100)? {
         settings.health_check_failures = count as u32;
@@ -112,9 +113,9 @@ pub(super) fn network(value: Option<&Value>) -> Result<NetworkSettings, String> 
         settings.health_check_interval = match time("health_check_interval", interval)? {
             ns if ns > 0 && ns.is_multiple_of(SECOND) => Duration::from_nanos(ns),
             _ => {
-                return Err(format!(
+                return Err(Diagnostic::new(format!(
                     "`health_check_interval` must be a whole number of seconds, at least 1s, not {interval}"
-                ));
+                )));
             }
         };
     }
@@ -122,17 +123,21 @@ pub(super) fn network(value: Option<&Value>) -> Result<NetworkSettings, String> 
 }
 
 /// The lookups of a stream's clients; `None` if they make none.
-pub(super) fn lookups(value: Option<&Value>) -> Result<Option<Lookups>, String> {
+pub(super) fn lookups(value: Option<&Value>) -> Result<Option<Lookups>, Diagnostic> {
     let map = match value {
         None | Some(Value::Bool(true)) => return Ok(Some(Lookups { name: None, cache: TTL })),
         Some(Value::Bool(false)) => return Ok(None),
         Some(Value::Object(map)) => map,
-        Some(other) => return Err(format!("`dns` must be false, or a map like #{{ cache: \"0s\" }}, not {other}")),
+        Some(other) => {
+            return Err(format!("`dns` must be false, or a map like #{{ cache: \"0s\" }}, not {other}").into());
+        }
     };
     known("`dns`", map, DNS)?;
     let name = text(map, "name")?.map(str::to_ascii_lowercase);
     if name.as_ref().is_some_and(|name| name.trim_matches('.').is_empty() || name.contains([' ', '/', ':'])) {
-        return Err(format!("`name` of `dns` must be a host name such as \"api.example.com\", not {}", map["name"]));
+        return Err(
+            format!("`name` of `dns` must be a host name such as \"api.example.com\", not {}", map["name"]).into()
+        );
     }
     let cache = map.get("cache").map(|cache| time("cache", cache)).transpose()?;
     Ok(Some(Lookups { name, cache: cache.map_or(TTL, Duration::from_nanos) }))

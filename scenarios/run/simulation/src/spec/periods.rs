@@ -38,7 +38,7 @@ mod tests {
 
     #[test]
     fn a_period_that_would_never_end_a_run_is_refused_with_the_shortest_one() {
-        let wrong = |spec: Value| setup(&spec, &Context::plain()).err().unwrap_or_default();
+        let wrong = |spec: Value| setup(&spec, &Context::plain()).unwrap_err().to_string();
         for (spec, text) in [
             (json!({"kubelet": {"status_check": "1us"}}), "`status_check` must be at least 10ms, not 1us"),
             (json!({"kubelet": {"status_report": "9ms"}}), "`status_report` must be at least 10ms, not 9ms"),

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::*;
 
-fn of(spec: Value) -> Result<Setup, String> {
+fn of(spec: Value) -> Result<Setup, Diagnostic> {
     setup(&spec, &Context::plain())
 }
 
@@ -23,7 +23,7 @@ fn a_cluster_is_what_the_map_says() {
 
 #[test]
 fn an_error_is_named_with_what_would_be_right() {
-    let wrong = |spec: Value| of(spec).err().unwrap_or_default();
+    let wrong = |spec: Value| of(spec).unwrap_err().to_string();
     assert!(wrong(json!({"nodse": 3})).contains("`nodse`"), "{}", wrong(json!({"nodse": 3})));
     assert!(wrong(json!({"nodse": 3})).contains("nodes"));
     assert!(wrong(json!({"etcd": 2})).contains("1, 3, 5 or 7"));

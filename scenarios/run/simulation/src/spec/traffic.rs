@@ -1,5 +1,6 @@
 //! Parses the settings of requests to a Service.
 
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use inputs::samples::Measure;
 use serde_json::{Map, Value};
@@ -62,34 +63,33 @@ pub struct TrafficSpec {
 }
 
 /// Parses the argument of `traffic`. Files are read from `folder`.
-pub fn traffic(value: &Value, folder: &Folder) -> Result<TrafficSpec, String> {
+pub fn traffic(value: &Value, folder: &Folder) -> Result<TrafficSpec, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("traffic must be a map like #{{ rps: 50 }}, not {value}"));
+        return Err(format!("traffic must be a map like #{{ rps: 50 }}, not {value}").into());
     };
     known("traffic(…)", map, keys::TRAFFIC)?;
     let (rate, rates) = rate(map, folder)?;
     let mut from = names(map, "from")?;
     let outside = from.iter().any(|name| name == "outside");
     if outside && from.len() > 1 {
-        return Err(
-            "requests can come from \"outside\" or from nodes, but not from both\nfor both, call traffic(…) twice"
-                .to_owned(),
-        );
+        return Err(Diagnostic::new("requests can come from \"outside\" or from nodes, but not from both")
+            .with_plain_hint("for both, call traffic(…) twice"));
     }
     if outside && map.get("dns").is_some_and(|dns| *dns != false) {
-        return Err("clients outside the cluster do not use the cluster's DNS: leave `dns` out".to_owned());
+        return Err(Diagnostic::new("clients outside the cluster do not use the cluster's DNS: leave `dns` out"));
     }
     let pods = match from.iter().any(|name| name.contains(['/', '='])) {
         true if from.len() > 1 => {
-            return Err("`from` must be a list of nodes, or a single target that selects pods".to_owned());
+            return Err(Diagnostic::new("`from` must be a list of nodes, or a single target that selects pods"));
         }
         true => from.pop(),
         false => None,
     };
     let via = names(map, "via")?;
     if !via.is_empty() && !outside {
-        return Err("`via` names the nodes through which requests from outside enter: use it with `from: \"outside\"`"
-            .to_owned());
+        return Err(Diagnostic::new(
+            "`via` names the nodes through which requests from outside enter: use it with `from: \"outside\"`",
+        ));
     }
     let bounded = |key: &str, default: u32, minimum: u64, maximum: u64| match number(map, key)? {
         None => Ok(default),
@@ -108,7 +108,7 @@ pub fn traffic(value: &Value, folder: &Folder) -> Result<TrafficSpec, String> {
         arrivals: match text(map, "arrivals")? {
             None | Some("poisson") => Arrivals::Poisson,
             Some("even") => Arrivals::Even,
-            Some(other) => return Err(format!("`arrivals` must be \"poisson\" or \"even\", not \"{other}\"")),
+            Some(other) => return Err(format!("`arrivals` must be \"poisson\" or \"even\", not \"{other}\"").into()),
         },
         link: map.get("latency").map_or(Ok(Latency::constant(1.0)), |value| latency("latency", value))?,
         service_time: map.get("service_time").map_or(Ok(Latency::constant(30.0)), |it| latency("service_time", it))?,
@@ -119,7 +119,7 @@ pub fn traffic(value: &Value, folder: &Folder) -> Result<TrafficSpec, String> {
         timeout: match map.get("timeout") {
             None => Duration::from_secs(1),
             Some(timeout) => match time("timeout", timeout)? {
-                0 => return Err("`timeout` must be longer than 0s".to_owned()),
+                0 => return Err(Diagnostic::new("`timeout` must be longer than 0s")),
                 ns => Duration::from_nanos(ns),
             },
         },
@@ -133,7 +133,7 @@ pub fn traffic(value: &Value, folder: &Folder) -> Result<TrafficSpec, String> {
 }
 
 /// The highest rate [1/s], and the rate over time if it changes.
-fn rate(map: &Map<String, Value>, folder: &Folder) -> Result<(f64, Option<Amount>), String> {
+fn rate(map: &Map<String, Value>, folder: &Folder) -> Result<(f64, Option<Amount>), Diagnostic> {
     let amounts = Amounts::of(map, folder)?;
     let (rate, rates) = match map.get("rps") {
         None => (10.0, None),
@@ -148,7 +148,7 @@ fn rate(map: &Map<String, Value>, folder: &Folder) -> Result<(f64, Option<Amount
         return Ok((rate, rates));
     }
     let what = if rates.is_some() { "the peak of `rps`" } else { "`rps`" };
-    Err(format!("{what} must be a number of requests per second above 0 and up to {MAX_RATE}, not {rate}"))
+    Err(format!("{what} must be a number of requests per second above 0 and up to {MAX_RATE}, not {rate}").into())
 }
 
 fn port(value: Option<&Value>) -> Result<Option<String>, String> {
@@ -202,7 +202,7 @@ mod tests {
 
     use super::*;
 
-    fn traffic(value: &Value) -> Result<TrafficSpec, String> {
+    fn traffic(value: &Value) -> Result<TrafficSpec, Diagnostic> {
         super::traffic(value, &inputs::files::UserFiles::real().folder(""))
     }
 
@@ -238,7 +238,7 @@ mod tests {
             (json!({"arrivals": "bursty"}), "poisson"),
             (json!({"port": true}), "one of the Service's ports"),
         ] {
-            let text = traffic(&value).err().unwrap_or_default();
+            let text = traffic(&value).unwrap_err().to_string();
             assert!(text.contains(part), "{value}: {text}");
         }
     }

@@ -1,5 +1,6 @@
 //! Parses an admission webhook: its configuration in the API server, and the server behind it.
 
+use diagnostics::Diagnostic;
 use serde_json::{Map, Value, json};
 use wavetank_engine::apiserver::webhooks::{WebhookServer, WebhookTrouble};
 use wavetank_engine::kernel::latency::Latency;
@@ -20,16 +21,16 @@ pub(crate) fn full_name(name: &str) -> String {
 }
 
 /// Parses the argument of `webhook`.
-pub fn webhook(name: &str, map: &Map<String, Value>) -> Result<Described, String> {
+pub fn webhook(name: &str, map: &Map<String, Value>) -> Result<Described, Diagnostic> {
     known("webhook(…)", map, keys::WEBHOOK)?;
     let kind = match text(map, "kind")?.unwrap_or("validating") {
         "mutating" => "MutatingWebhookConfiguration",
         "validating" => "ValidatingWebhookConfiguration",
-        other => return Err(format!("`kind` must be \"mutating\" or \"validating\", not \"{other}\"")),
+        other => return Err(format!("`kind` must be \"mutating\" or \"validating\", not \"{other}\"").into()),
     };
     let seconds = map.get("timeout").map(|value| time("timeout", value)).transpose()?.unwrap_or(10_000_000_000);
     if !(1..=30).contains(&(seconds / 1_000_000_000)) || seconds % 1_000_000_000 != 0 {
-        return Err("`timeout` must be 1s to 30s, in whole seconds".to_owned());
+        return Err(Diagnostic::new("`timeout` must be 1s to 30s, in whole seconds"));
     }
     let rules = match map.get("rules") {
         Some(Value::Array(items)) => items.iter().map(rule).collect::<Result<Vec<_>, _>>()?,
@@ -81,7 +82,7 @@ fn one_of<'a>(map: &'a Map<String, Value>, key: &str, words: [&'a str; 2]) -> Re
 }
 
 /// Parses a rule: `#{ resources: [\"pods\"], operations: [\"CREATE\"], api_groups: [\"\"] }`, or a text with resources.
-fn rule(value: &Value) -> Result<Value, String> {
+fn rule(value: &Value) -> Result<Value, Diagnostic> {
     let (resources, operations, groups) = match value {
         Value::String(resource) => (json!([resource]), Value::Null, Value::Null),
         Value::Object(map) => {
@@ -89,7 +90,7 @@ fn rule(value: &Value) -> Result<Value, String> {
             let of = |key: &str| map.get(key).cloned().unwrap_or_default();
             (of("resources"), of("operations"), of("api_groups"))
         }
-        other => return Err(format!("a rule must be a map like #{{ resources: [\"pods\"] }}, not {other}")),
+        other => return Err(format!("a rule must be a map like #{{ resources: [\"pods\"] }}, not {other}").into()),
     };
     let list = |value: Value, usual: &str| match value {
         Value::Null => json!([usual]),
@@ -117,7 +118,7 @@ fn selected(key: &str, value: &Value) -> Result<Value, String> {
 mod tests {
     use super::*;
 
-    fn of(map: Value) -> Result<Described, String> {
+    fn of(map: Value) -> Result<Described, Diagnostic> {
         webhook("sidecar", map.as_object().expect("a map"))
     }
 
@@ -136,8 +137,8 @@ mod tests {
 
     #[test]
     fn errors_name_the_key() {
-        assert!(of(json!({"kind": "judging"})).expect_err("an error").contains("validating"));
-        assert!(of(json!({"timeout": "90s"})).expect_err("an error").contains("1s to 30s"));
-        assert!(of(json!({"failurepolicy": "Fail"})).expect_err("an error").contains("failure_policy"));
+        assert!(of(json!({"kind": "judging"})).expect_err("an error").to_string().contains("validating"));
+        assert!(of(json!({"timeout": "90s"})).expect_err("an error").to_string().contains("1s to 30s"));
+        assert!(of(json!({"failurepolicy": "Fail"})).expect_err("an error").to_string().contains("failure_policy"));
     }
 }

@@ -1,5 +1,6 @@
 //! Parses what requests cost their pods, and the calls between Services.
 
+use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_engine::traffic::Costs;
@@ -61,9 +62,9 @@ pub(super) fn costs(map: &Map<String, Value>) -> Result<Costs, String> {
 }
 
 /// Parses the last argument of `calls`.
-pub fn calls(value: &Value, folder: &Folder) -> Result<CallSpec, String> {
+pub fn calls(value: &Value, folder: &Folder) -> Result<CallSpec, Diagnostic> {
     let Value::Object(map) = value else {
-        return Err(format!("the options of calls must be a map like #{{ retries: 1 }}, not {value}"));
+        return Err(format!("the options of calls must be a map like #{{ retries: 1 }}, not {value}").into());
     };
     known("calls(…)", map, &keys_of_calls())?;
     let fraction = map.get("fraction").map_or(Ok(1.0), |value| {

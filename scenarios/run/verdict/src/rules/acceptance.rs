@@ -33,7 +33,7 @@ impl<'a> Acceptance<'a> {
                 exceptions.push(exception);
             }
             for (key, error) in read.errors {
-                wrong_annotations.insert(format!("{key} of {who} has no effect: {error}").replace('\n', "; "));
+                wrong_annotations.insert(format!("{key} of {who} has no effect: {}", error.diagnostic().to_line()));
             }
         }
         Acceptance { inventory, exceptions, wrong_annotations }

@@ -77,18 +77,18 @@ impl ClusterFiles {
         let Some(keys) = host.cluster_keys.as_object().filter(|keys| keys.contains_key("from")) else {
             return Ok(None);
         };
-        let wrong = |why: String| Problem::with_lines(&why);
 
         let (rendered, saved) = match &host.options.overrides.saved_cluster {
             Some(saved) => (Rendered::default(), saved.clone()),
             None => {
                 let names = Vec::from_iter(list_items(&keys["from"]).iter().filter_map(Value::as_str));
-                let rendered = render::sources::render_in(folder, &names).map_err(|why| wrong(why.to_string()))?;
-                let saved = render::sources::read_in(folder, &names).map_err(wrong)?;
+                let rendered =
+                    render::sources::render_in(folder, &names).map_err(|why| Problem::of(why.diagnostic()))?;
+                let saved = render::sources::read_in(folder, &names).map_err(Problem::of)?;
                 (rendered, Arc::new(saved))
             }
         };
-        let options = simulation::spec::manifests::options(keys).map_err(wrong)?;
+        let options = simulation::spec::manifests::options(keys).map_err(Problem::new)?;
         let has_assumptions = host.cluster_keys["derive"] == true || !saved.objects.is_empty();
         Ok(has_assumptions.then_some(ClusterFiles { rendered, saved, options }))
     }
@@ -147,7 +147,7 @@ impl Reader<'_> {
     fn render(&self, source: &Value, common: &render::Options) -> Result<Rendered, Problem> {
         let mut keys = match source {
             Value::String(text) if is_yaml(text) => {
-                let rendered = render::of_text(&dedent(text)).map_err(|why| Problem::of(&why.diagnostic()))?;
+                let rendered = render::of_text(&dedent(text)).map_err(|why| Problem::of(why.diagnostic()))?;
                 if rendered.objects.is_empty() || !rendered.unrendered.is_empty() {
                     return Err(Problem::new(
                         "a manifest in the YAML text is missing apiVersion, kind or metadata.name",
@@ -166,14 +166,14 @@ impl Reader<'_> {
         let mut options = read_options(&keys, "apply_change")?;
         options.namespace = options.namespace.or(self.namespace.map(str::to_owned));
         options.installed = common.installed.clone();
-        render::all_for_script(&self.folder, &path, &options).map_err(|why| Problem::of(&why.diagnostic()))
+        render::all_for_script(&self.folder, &path, &options).map_err(|why| Problem::of(why.diagnostic()))
     }
 
     fn to_side(&self, rendered: &Rendered) -> Result<Side, Problem> {
         let Some(cluster) = self.cluster.filter(|_| !rendered.objects.is_empty()) else {
             return Ok(Side::as_written(rendered, self.namespace));
         };
-        let saved = rendered.saved().map_err(|why| Problem::with_lines(&why))?;
+        let saved = rendered.saved().map_err(Problem::new)?;
         Ok(Side::with_hidden_secrets(rendered, &saved, self.namespace.or(cluster.options.namespace.as_deref())))
     }
 
@@ -183,7 +183,7 @@ impl Reader<'_> {
 
     /// The object that a text such as `shop:deployment/web` names, without the values of a Secret.
     fn find_object(&self, session: &Session, text: &str) -> Result<Value, Problem> {
-        let target = Target::parse(text).map_err(|why| Problem::of(&why.diagnostic()))?;
+        let target = Target::parse(text).map_err(|why| Problem::of(why.diagnostic()))?;
         let namespace = target.namespace.as_deref().or(self.namespace).unwrap_or("default");
         let missing = || Problem::new(format!("`delete` names neither a file nor an object of the cluster: {text}"));
         let (kind, name) = target.kind_and_name().ok_or_else(missing)?;

@@ -19,6 +19,7 @@ mod trial;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use diagnostics::Diagnostic;
 use inputs::real_controllers::{Controller, Permit, Process as RealProcess, WriteFault, WriteName};
 use inputs::real_programs::Action;
 use wavetank_engine::custom::CustomSpec;
@@ -107,20 +108,34 @@ struct Life {
 }
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.diagnostic())]
 pub enum ControllerError {
-    #[error("the script may not start the program `{0}`\nif you trust the script, add --allow-controller {0}")]
     NotAllowed(String),
-    #[error("the command of the controller is empty")]
     NoCommand,
-    #[error("cannot run `{0}`: {1}")]
     NotStarted(String, std::io::Error),
-    #[error("`{0}` is not a real controller\nstart one with real_controller(name, command)")]
     Unknown(String),
-    #[error("a real controller cannot be started in a copy of a cluster that already has real controllers")]
     InFork,
     /// The cluster has refused it.
-    #[error("{0}")]
     Refused(String),
+}
+
+impl ControllerError {
+    pub fn diagnostic(&self) -> Diagnostic {
+        match self {
+            ControllerError::NotAllowed(program) => {
+                Diagnostic::new(format!("the script may not start the program `{program}`"))
+                    .with_plain_hint(format!("if you trust the script, add --allow-controller {program}"))
+            }
+            ControllerError::NoCommand => Diagnostic::new("the command of the controller is empty"),
+            ControllerError::NotStarted(program, why) => Diagnostic::new(format!("cannot run `{program}`: {why}")),
+            ControllerError::Unknown(name) => Diagnostic::new(format!("`{name}` is not a real controller"))
+                .with_plain_hint("start one with real_controller(name, command)"),
+            ControllerError::InFork => Diagnostic::new(
+                "a real controller cannot be started in a copy of a cluster that already has real controllers",
+            ),
+            ControllerError::Refused(why) => Diagnostic::new(why),
+        }
+    }
 }
 
 impl Life {

@@ -144,7 +144,7 @@ fn settings(load: &Load, folder: &Folder) -> Result<TrafficSpec, String> {
         }
         all[key] = value.clone();
     }
-    traffic::traffic(&all, folder)
+    traffic::traffic(&all, folder).map_err(|error| error.to_string())
 }
 
 /// Policies and the rules of kube-proxy depend on where the requests come from.
