@@ -46,8 +46,6 @@ mod image_names;
 mod interrupted;
 mod judging;
 mod karpenter;
-#[cfg(unix)]
-mod keeping;
 mod left_out;
 mod library;
 mod library_example;
@@ -55,12 +53,13 @@ mod library_seeds;
 mod listening;
 mod load;
 mod lost_requests;
-mod mix_ups;
 mod mutations;
 mod node_mechanisms;
 mod node_terminal;
 mod one_account;
 mod outcomes_only;
+#[cfg(unix)]
+mod output_files;
 mod page_reader;
 mod planned_trials;
 mod pod_values;
@@ -110,3 +109,4 @@ mod volumes;
 mod web_server;
 mod why;
 mod workloads;
+mod wrong_command;

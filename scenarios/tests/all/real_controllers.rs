@@ -12,8 +12,8 @@ const DELETE: &str = "kubectl delete configmap fruit";
 
 fn prepare(name: &str, steps: &[&str]) -> Folder {
     let folder = Folder::new(&format!("controller-{name}"));
-    folder.write("tenants.py", include_str!("../../../tests/controllers/tenants.py"));
-    folder.write("logins.py", include_str!("../../../tests/controllers/logins.py"));
+    folder.write("tenants.py", include_str!("../controllers/tenants.py"));
+    folder.write("logins.py", include_str!("../controllers/logins.py"));
     folder.write("fruit.yaml", TENANT);
     folder.write("work.md", &format!("```sh\n{}\n```\n", steps.join("\n")));
     folder

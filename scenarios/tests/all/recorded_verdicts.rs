@@ -12,7 +12,8 @@ use crate::folder::Folder;
 #[ignore = "slow"]
 fn each_verdict_is_the_real_one() {
     let folder = Folder::new("recorded-verdicts");
-    let file = File::open(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/verdicts/recorded.jsonl.gz")).unwrap();
+    let file =
+        File::open(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/conformance/verdicts/recorded.jsonl.gz")).unwrap();
     let lines = BufReader::new(GzDecoder::new(file)).lines();
     let cases: Vec<Value> = lines.map(|line| serde_json::from_str(&line.unwrap()).unwrap()).collect();
     assert_eq!(cases.len(), 44);

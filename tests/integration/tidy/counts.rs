@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::{assert_none, sources};
 
-const TABLE: &str = "tests/tests/tidy/counts.txt";
+const TABLE: &str = "tests/integration/tidy/counts.txt";
 const HEADER: &str = "\
 # The most that each package may have outside of its tests. A package without a row may have none.
 # tests/update.sh lowers these numbers; see CONTRIBUTING.md.

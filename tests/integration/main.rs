@@ -1,9 +1,12 @@
-//! The integration tests that share one binary.
+//! The tests that span several packages, in one program: each further program would be linked again after every edit.
 
 mod api_answers;
 mod api_requests;
 #[cfg(target_os = "linux")]
 mod ci;
+mod conformance_controllers;
+mod conformance_etcd;
+mod conformance_scheduler;
 mod debugging;
 mod determinism;
 mod etcd_store;
@@ -13,6 +16,7 @@ mod kubelet_timelines;
 mod lab_scripts;
 mod lessons;
 mod library;
+mod recorded_scenarios;
 mod reference;
 mod swarm;
 mod swarm_seeds;
