@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 
+use bitmap::Rgb;
+
 use super::Scene;
-use super::colors::Rgb;
 use super::png::{Bitmap, bitmap};
 use crate::error::ReportError;
 

@@ -8,15 +8,12 @@
 mod cards;
 mod classes;
 mod clip;
-mod colors;
 mod gif;
 mod glyphs;
 mod paint;
 mod pdf;
 mod pdf_fonts;
 mod png;
-mod sheet;
-mod strokes;
 mod svg;
 
 pub(crate) use self::cards::measure_badge;

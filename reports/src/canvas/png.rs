@@ -4,10 +4,9 @@
 //! machine. The fast compression is used, because the strong one takes fifty times as long as the rest of a run.
 
 use ab_glyph::{Font as _, point};
+use bitmap::{Rgb, Sheet, strokes};
 
-use super::colors::Rgb;
-use super::sheet::Sheet;
-use super::{Area, Scene, Shape, Text, strokes};
+use super::{Area, Scene, Shape, Text};
 use crate::error::ReportError;
 use crate::font::Fonts;
 use crate::theme::Color;
@@ -34,7 +33,7 @@ pub(super) struct Bitmap {
 
 pub(super) fn bitmap(scene: &Scene, scale: f64) -> Result<Bitmap, ReportError> {
     let (scale, width, height) = size(scene, scale)?;
-    let mut picture = Picture { sheet: Sheet::new(width, height, scene.background), scale };
+    let mut picture = Picture { sheet: Sheet::new(width, height, convert_color(scene.background)), scale };
     scene.shapes.iter().for_each(|(shape, _)| picture.shape(shape));
     scene.texts.iter().for_each(|(text, _)| picture.text(text, &scene.fonts));
     let (palette, pixels) = picture.sheet.finish();
@@ -68,7 +67,7 @@ impl Picture {
             Shape::Path { points, width, color } => self.path(points, *width, *color),
             Shape::Polygon { points, fill } => {
                 let points: Vec<_> = points.iter().map(|&point| self.point(point)).collect();
-                strokes::polygon(&mut self.sheet, &points, *fill);
+                strokes::polygon(&mut self.sheet, &points, convert_color(*fill));
             }
             Shape::Circle { center, radius, fill } => self.path(&[*center], radius * 2.0, *fill),
         }
@@ -79,7 +78,7 @@ impl Picture {
         let place = |at: f64| (at * self.scale).round() as i64;
         let (left, top) = (place(area.left), place(area.top));
         let (right, bottom) = (place(area.right).max(left + 1), place(area.bottom).max(top + 1));
-        self.sheet.fill(left..right, top..bottom, fill);
+        self.sheet.fill(left..right, top..bottom, convert_color(fill));
     }
 
     fn line(&mut self, from: (f64, f64), to: (f64, f64), width: f64, color: Color) {
@@ -94,15 +93,15 @@ impl Picture {
             start..((from.max(to) * self.scale).round() as i64).max(start + 1)
         };
         match (from.0 == to.0, from.1 == to.1) {
-            (true, _) => self.sheet.fill(across(from.0), along(from.1, to.1), color),
-            (_, true) => self.sheet.fill(along(from.0, to.0), across(from.1), color),
+            (true, _) => self.sheet.fill(across(from.0), along(from.1, to.1), convert_color(color)),
+            (_, true) => self.sheet.fill(along(from.0, to.0), across(from.1), convert_color(color)),
             _ => self.path(&[from, to], width, color),
         }
     }
 
     fn path(&mut self, points: &[(f64, f64)], width: f64, color: Color) {
         let points: Vec<_> = points.iter().map(|&point| self.point(point)).collect();
-        strokes::path(&mut self.sheet, &points, (width * self.scale).max(1.0), color);
+        strokes::path(&mut self.sheet, &points, (width * self.scale).max(1.0), convert_color(color));
     }
 
     /// Points far outside the picture are moved closer, so that no shape needs more memory than the picture.
@@ -112,7 +111,7 @@ impl Picture {
     }
 
     fn text(&mut self, text: &Text, fonts: &Fonts) {
-        let (size, ink) = (text.size * self.scale, self.sheet.ink(text.color));
+        let (size, ink) = (text.size * self.scale, self.sheet.ink(convert_color(text.color)));
         let (mut x, baseline) = (text.left(fonts) * self.scale, text.baseline * self.scale);
         for (_, letter) in fonts.spell(&text.content, text.weight) {
             let position = point(x as f32, baseline as f32);
@@ -127,6 +126,10 @@ impl Picture {
             x += letter.advance * size;
         }
     }
+}
+
+fn convert_color(color: Color) -> bitmap::Color {
+    bitmap::Color { rgb: color.rgb.into(), opacity: color.opacity }
 }
 
 fn encode(width: u32, height: u32, palette: &[Rgb], pixels: &[u8]) -> Result<Vec<u8>, ReportError> {

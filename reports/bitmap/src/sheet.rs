@@ -6,14 +6,14 @@
 use std::ops::Range;
 
 use super::colors::{Colors, PALETTE, Rgb};
-use crate::theme::Color;
+use crate::Color;
 
 /// Number of opacity steps at a smoothed edge.
 const STEPS: usize = 16;
 /// Rounding of blended colours at smoothed edges, of 255.
 const STEP: u32 = 8;
 
-pub(super) struct Sheet {
+pub struct Sheet {
     pub width: usize,
     pub height: usize,
     pixels: Vec<u16>,
@@ -21,7 +21,7 @@ pub(super) struct Sheet {
 }
 
 /// A colour, and its opacity at each step of a smoothed edge.
-pub(super) struct Ink {
+pub struct Ink {
     number: u16,
     opacities: [u8; STEPS + 1],
 }
@@ -29,13 +29,13 @@ pub(super) struct Ink {
 impl Sheet {
     /// A sheet filled with the background colour.
     pub fn new(width: usize, height: usize, paper: Color) -> Sheet {
-        Sheet { width, height, pixels: vec![0; width * height], colors: Colors::new(rgb(paper)) }
+        Sheet { width, height, pixels: vec![0; width * height], colors: Colors::new(paper.rgb) }
     }
 
     /// Fills a rectangle; parts outside of the sheet are ignored.
     pub fn fill(&mut self, columns: Range<i64>, rows: Range<i64>, color: Color) {
         let (columns, rows) = (inside(&columns, self.width), inside(&rows, self.height));
-        let ink = self.colors.own(rgb(color));
+        let ink = self.colors.own(color.rgb);
         let opacity = opacity(color, 1.0);
         for row in rows {
             let start = row * self.width;
@@ -54,11 +54,10 @@ impl Sheet {
     /// Prepares a colour for [`Sheet::cover`].
     pub fn ink(&mut self, color: Color) -> Ink {
         let opacities = std::array::from_fn(|step| opacity(color, step as f32 / STEPS as f32));
-        Ink { number: self.colors.own(rgb(color)), opacities }
+        Ink { number: self.colors.own(color.rgb), opacities }
     }
 
     /// Blends a colour onto a pixel; `part` is the covered share of the pixel, from 0 to 1.
-    #[inline]
     pub fn cover(&mut self, (x, y): (i64, i64), ink: &Ink, part: f32) {
         let step = (part.clamp(0.0, 1.0) * STEPS as f32 + 0.5) as usize;
         let (Ok(x), Ok(y)) = (usize::try_from(x), usize::try_from(y)) else { return };
@@ -94,10 +93,6 @@ impl Sheet {
 fn inside(range: &Range<i64>, length: usize) -> Range<usize> {
     let place = |at: i64| usize::try_from(at).unwrap_or(0).min(length);
     place(range.start)..place(range.end).max(place(range.start))
-}
-
-fn rgb(color: Color) -> Rgb {
-    color.rgb.into()
 }
 
 /// From 0 to 255.

@@ -5,13 +5,13 @@ use std::ops::Range;
 use ab_glyph_rasterizer::{Rasterizer, point};
 
 use super::sheet::Sheet;
-use crate::theme::Color;
+use crate::Color;
 
 /// [px]
 type Point = (f64, f64);
 
 /// Draws a polyline with round ends and corners.
-pub(super) fn path(sheet: &mut Sheet, points: &[Point], width: f64, color: Color) {
+pub fn path(sheet: &mut Sheet, points: &[Point], width: f64, color: Color) {
     let half = width / 2.0;
     let Some(mut mask) = Mask::around(points, half + 1.0, sheet) else { return };
     match points {
@@ -22,7 +22,7 @@ pub(super) fn path(sheet: &mut Sheet, points: &[Point], width: f64, color: Color
 }
 
 /// Fills a polygon.
-pub(super) fn polygon(sheet: &mut Sheet, points: &[Point], color: Color) {
+pub fn polygon(sheet: &mut Sheet, points: &[Point], color: Color) {
     let Some((columns, rows)) = bounds(points, 1.0, sheet) else { return };
     let mut outline = Rasterizer::new(length(&columns), length(&rows));
     let place = |at: Point| point((at.0 - columns.start as f64) as f32, (at.1 - rows.start as f64) as f32);

@@ -4,7 +4,14 @@ use std::collections::BTreeMap;
 
 use kernel::sort::SharedSort;
 
-pub(super) type Rgb = [u8; 3];
+pub type Rgb = [u8; 3];
+
+#[derive(Clone, Copy, Debug)]
+pub struct Color {
+    pub rgb: Rgb,
+    /// [percent]
+    pub opacity: u8,
+}
 
 /// Maximum size of a PNG palette.
 pub(super) const PALETTE: usize = 256;
