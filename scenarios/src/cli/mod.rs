@@ -203,6 +203,10 @@ pub fn main() -> ExitCode {
 
 /// Reads the command line. The first word is the name of the program.
 fn parse(words: &[OsString]) -> Result<Cli, clap::Error> {
+    // Only the help and errors need their texts prepared.
+    if let Ok(cli) = Cli::try_parse_from(words) {
+        return Ok(cli);
+    }
     let (program, words) = match words {
         // clap's own command `help` takes no options.
         [_, help, all] if ["help", "--help", "-h"].iter().any(|word| help == word) && all == "--all" => {
