@@ -200,12 +200,10 @@ impl ProjectFile {
         Ok(chapters.into_iter().map(|path| self.root.path.join(path)).collect())
     }
 
-    /// An error or warning about a rule. A second line of `text` is a hint.
+    /// An error or warning about a rule.
     #[doc(hidden)]
-    pub fn about_rule(&self, rule: &CourseRule, text: &dyn std::fmt::Display) -> ProjectError {
-        let text = text.to_string();
-        let (message, hint) = text.split_once('\n').unwrap_or((&text, ""));
-        self.error(Some(rule.line), Cause::of_value(Diagnostic::new(message).with_hint(hint)))
+    pub fn about_rule(&self, rule: &CourseRule, problem: Diagnostic) -> ProjectError {
+        self.error(Some(rule.line), Cause::of_value(problem))
     }
 
     /// The paths that match a pattern and may be read, sorted by name.

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use diagnostics::Diagnostic;
 use page::{Directive, Page, Step};
 use simulation::project::{ProjectError, ProjectFile};
 
@@ -28,15 +29,24 @@ enum ChainError {
     Unreadable(String, String),
     #[error("cannot continue {0}: it is not a lesson")]
     NoPage(String),
-    #[error(
-        "cannot continue {0}: a `script` directive creates its cluster\nuse the directive `cluster` in that lesson \
-         instead"
-    )]
+    #[error("cannot continue {0}: a `script` directive creates its cluster")]
     ScriptedCluster(String),
     #[error("the lessons continue each other in a circle: {}", .0.join(", "))]
     Circle(Vec<String>),
     #[error("more than {MAX_CHAIN} lessons continue each other")]
     TooLong,
+}
+
+impl ChainError {
+    fn diagnostic(&self) -> Diagnostic {
+        let diagnostic = Diagnostic::new(self);
+        match self {
+            ChainError::ScriptedCluster(_) => {
+                diagnostic.with_hint("use the directive `cluster` in that lesson instead")
+            }
+            _ => diagnostic,
+        }
+    }
 }
 
 /// The pages before a page, the first one first.
@@ -48,7 +58,7 @@ pub(in crate::page) fn chain(script: &Script, project: &ProjectFile, seed: u64) 
     let mut chain: Vec<Earlier> = Vec::new();
     let mut next = continued(script);
     while let Some((rule, named)) = next {
-        let error = |why: ChainError| project.about_rule(rule, &why);
+        let error = |why: ChainError| project.about_rule(rule, why.diagnostic());
         let (earlier, mut page) = read(project, named, seed).map_err(error)?;
         let path = path_in(project, &earlier);
         if let Some(start) = chain.iter().position(|known| known.path == path) {

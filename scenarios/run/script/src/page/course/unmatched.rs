@@ -30,8 +30,9 @@ pub fn unmatched_rules(project: &ProjectFile) -> Vec<ProjectError> {
         let selects = |part: CourseRule| own().any(|page| !selection::of(&part, page).is_empty());
         let mut check = |what: &str, patterns: &[String], matches: &dyn Fn(&String) -> bool| {
             let unmatched = patterns.iter().filter(|pattern| !matches(pattern));
-            warnings
-                .extend(unmatched.map(|it| project.about_rule(rule, &format!("the {what} {it:?} matches nothing"))));
+            warnings.extend(
+                unmatched.map(|it| project.about_rule(rule, format!("the {what} {it:?} matches nothing").into())),
+            );
         };
 
         check("page", &rule.pages, &|pattern| pages.iter().any(|(path, _)| CourseRule::names_page(pattern, path)));
