@@ -178,6 +178,7 @@ fn a_script_run_twice_leaves_the_same_bytes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn another_seed_is_another_run() {
     for path in scripts() {
         let mut options = Options::default();

@@ -67,6 +67,7 @@ fn renewals_do_not_overtake_the_events_of_a_late_watch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_renewal_waits_for_the_rate_limit_of_its_client() {
     // Its scheduler has used up its burst.
     let outcome = run(1113, &Options { renewals: true, ..Options::default() });

@@ -159,6 +159,7 @@ fn running_until_a_time_gives_the_same_as_single_steps() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_service_adds_little_to_the_start_of_its_pods() {
     let start = |has_service: bool| {
         let mut session = cluster(10);

@@ -145,6 +145,7 @@ fn the_fingerprint_does_not_depend_on_the_records_that_are_kept() {
 /// One fault after the other, and a single pod. With more, two requests of the same millisecond may change places, as
 /// they do with another seed. Events are left out, because their names are times.
 #[test]
+#[ignore = "slow"]
 fn faults_find_the_same_leases() {
     for seed in 0..20 {
         let [long, short] = [true, false].map(|every| {

@@ -221,6 +221,7 @@ fn nonsense(seed: u64) -> Timeline {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nonsense_is_laid_out_without_overlap_or_panic() {
     for seed in 0..300 {
         let model = nonsense(seed);

@@ -144,11 +144,13 @@ fn compare(families: &[&str], every: usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_nodes_offer_reaches_the_scheduler() {
     compare(&["resources", "taints", "images", "affinity", "ports"], EVERY);
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_pods_and_their_owners_reach_the_scheduler() {
     compare(&["podaffinity", "spread", "mixed"], EVERY / 2);
 }

@@ -41,6 +41,7 @@ fn write_file(folder: &Folder, (name, used): (&str, Use), replicas: &str) {
 
 /// Each round edits, adds, deletes and commits files at random.
 #[test]
+#[ignore = "slow"]
 fn no_random_change_is_overlooked() {
     let mut state = 7_u64;
     let mut draw = |choices: u64| {

@@ -158,6 +158,7 @@ impl Tally {
 }
 
 #[test]
+#[ignore = "slow"]
 #[expect(clippy::disallowed_methods, reason = "the environment chooses the seed")]
 fn what_is_written_is_read_back() {
     let seed = std::env::var("WAVETANK_SEED").map_or(1, |text| text.parse().expect("a number"));

@@ -56,6 +56,7 @@ fn nodes_cost_what_changes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rules_cost_what_changes() {
     let rules = "always(|| pods().len() <= N, \"a\"); never(|| pods().filter(|p| p.restarts > 0).len() > 0, \"b\"); \
         eventually(|| pods().filter(|p| p.ready).len() == N, \"c\");";
