@@ -299,7 +299,7 @@ fn a_command_that_has_not_done_its_work_is_reported_whatever_its_exit_code() {
     folder.write("lab.md", lesson);
     let test = folder.run("test lab.md").ends(1);
     let failures = Vec::from_iter(test.stdout.lines().filter(|line| line.starts_with(' '))).join("\n");
-    let book = folder.run("book lab.md").ends(0);
+    let book = folder.run("book lab.md --converge").ends(0);
     insta::assert_snapshot!(format!("{}{failures}\n\n{}", test.stderr, book.stdout));
 }
 

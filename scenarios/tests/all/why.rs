@@ -56,6 +56,14 @@ fn min_ready_seconds_are_named_only_for_a_pod_that_waits_to_be_available() {
 }
 
 #[test]
+fn a_container_that_has_exited_is_not_stopped() {
+    let script = r#"cluster(#{ nodes: 1 });
+        kubectl("run once --image=busybox:1.36 --restart=Never -- sleep 5");
+        wait("pod/once", "Succeeded");"#;
+    insta::assert_snapshot!(ask(&run("exit", script), &["pod/once"]));
+}
+
+#[test]
 fn the_signer_of_a_certificate_is_named() {
     let script = r#"cluster(#{ nodes: 1 });
         let request = shell(`openssl genrsa -out key.pem 2048

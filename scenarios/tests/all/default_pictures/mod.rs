@@ -71,3 +71,13 @@ fn a_finding_shows_its_broken_reference() {
     }
     insta::assert_snapshot!("findings", answers.join("\n\n"));
 }
+
+#[test]
+fn the_card_of_a_service_has_its_node_port() {
+    let folder = Folder::new("default-pictures-node-port");
+    let script = r#"cluster(#{ nodes: 1 }); kubectl("create deployment web --image=nginx:1.27");
+        kubectl("create service nodeport web --tcp=8080:80 --node-port=30080"); run_for("10s");"#;
+    folder.write("x.rhai", script);
+    folder.run("run x.rhai --format svg").ends(0);
+    assert!(folder.read("out/x/diagram.svg").contains("port 8080 → 80 (node port 30080)"));
+}

@@ -44,7 +44,7 @@ pub(crate) fn has_failed(command: &Command) -> bool {
     matches!(command.ending, Ending::Failed(_)) || masked_error(command).is_some()
 }
 
-/// Whether a command is a `kubectl edit` in whose editor nobody has changed anything. The edit of a file can still come
+/// Whether a command is a `kubectl edit` in whose editor nothing was changed. The edit of a file can still come
 /// from a block of the lesson.
 pub(crate) fn is_empty_edit(command: &Command) -> bool {
     command.details.facts.has_left_file_unedited && command.text.split_whitespace().any(|word| word == "edit")
