@@ -63,9 +63,12 @@ pub(crate) fn is_admin(entry: &Value) -> bool {
 
 /// The kubeconfig files.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Kubeconfigs {
+pub struct Kubeconfigs(pub(crate) Stored);
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Stored {
     /// By path.
-    pub(crate) files: BTreeMap<String, Config>,
+    pub files: BTreeMap<String, Config>,
     /// The contexts of local clusters that have been deleted. They do not stand for the simulated cluster.
     deleted: BTreeSet<String>,
 }
@@ -78,14 +81,14 @@ impl Kubeconfigs {
 
     /// The same with a function for each text, as the credentials in it take time to sign.
     pub fn texts_for_later(&self) -> impl Iterator<Item = (String, impl FnOnce() -> String + use<>)> {
-        self.files.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
+        self.0.files.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
     }
 
     /// Removes what a tool for local clusters has written, as that tool does when it deletes its cluster.
     #[doc(hidden)]
     pub fn remove_local_cluster(&mut self) {
-        let Some(config) = self.files.get_mut(DEFAULT_FILE) else { return };
-        self.deleted.extend(config.contexts.keys().filter(|name| is_local(name)).cloned());
+        let Some(config) = self.0.files.get_mut(DEFAULT_FILE) else { return };
+        self.0.deleted.extend(config.contexts.keys().filter(|name| is_local(name)).cloned());
         config.clusters.retain(|name, _| name != CLUSTER && !is_local(name));
         config.users.retain(|name, _| name != ADMIN && !is_local(name));
         config.contexts.retain(|name, _| name != CONTEXT && !is_local(name));
@@ -97,20 +100,18 @@ impl Kubeconfigs {
     /// The files after a tool has created a new cluster with this name.
     #[doc(hidden)]
     pub fn renew_for_cluster(&self, name: &str) -> Kubeconfigs {
-        let mut deleted = self.deleted.clone();
+        let mut deleted = self.0.deleted.clone();
         for context in [name.to_owned(), format!("kind-{name}"), format!("k3d-{name}")] {
             deleted.remove(&context);
         }
-        Kubeconfigs { deleted, ..Kubeconfigs::default() }
+        Kubeconfigs(Stored { deleted, ..Kubeconfigs::default().0 })
     }
 }
 
 impl Default for Kubeconfigs {
     fn default() -> Self {
-        Kubeconfigs {
-            files: BTreeMap::from([(DEFAULT_FILE.to_string(), Config::of_admin())]),
-            deleted: BTreeSet::new(),
-        }
+        let files = BTreeMap::from([(DEFAULT_FILE.to_string(), Config::of_admin())]);
+        Kubeconfigs(Stored { files, deleted: BTreeSet::new() })
     }
 }
 
@@ -171,7 +172,7 @@ impl Config {
 
     /// Adds the context that a tool for local clusters creates, if `name` is the name of one.
     pub fn add_local(&mut self, name: &str, all: &Kubeconfigs) {
-        if is_local(name) && !self.contexts.contains_key(name) && !all.deleted.contains(name) {
+        if is_local(name) && !self.contexts.contains_key(name) && !all.0.deleted.contains(name) {
             let admin = Config::of_admin();
             self.clusters.entry(name.into()).or_insert_with(|| admin.clusters[CLUSTER].clone());
             self.users.entry(name.into()).or_insert_with(|| admin.users[ADMIN].clone());
