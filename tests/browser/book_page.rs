@@ -62,7 +62,7 @@ fn check_diagrams(browser: &mut Browser, folder: &Path) {
 }
 
 fn check_types_of_diagrams(browser: &mut Browser, folder: &Path) {
-    let lesson = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/diagrams.md");
+    let lesson = Path::new(env!("CARGO_MANIFEST_DIR")).join("browser/diagrams.md");
     let count = include_str!("diagrams.md").matches("```mermaid").count();
     browser.open(&site(&lesson, &folder.join("types")));
 
