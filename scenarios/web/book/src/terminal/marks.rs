@@ -63,9 +63,8 @@ fn choose_mark(terminal: &Terminal) -> Option<(&'static str, String)> {
     if commands(terminal).any(is_empty_edit) {
         return Some(("Note", "in the simulated cluster, nothing was changed in the editor".to_owned()));
     }
-    let unfinished = find(|command| command.details.is_unfinished);
-    if !unfinished.is_empty() {
-        return Some(("Note", format!("{} did not finish in the simulated cluster", name(&unfinished))));
+    if commands(terminal).any(|command| command.details.is_unfinished) {
+        return Some(("Note", "in the simulated cluster, a command of this block did not finish".to_owned()));
     }
     if is_example {
         return Some(("Example", "this output is the author's example, and does not come from the run".to_owned()));
