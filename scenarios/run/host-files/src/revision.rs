@@ -143,7 +143,7 @@ impl Revision {
         for path in changed.iter().filter(|path| path.join(".git").exists()) {
             submodules.entry(path.clone()).or_default();
         }
-        self.describe_changed(root, &changed)?;
+        self.describe_changed(root, commit, &changed)?;
         self.changed.extend(changed);
 
         // The files that a sparse checkout leaves out are on neither side.
@@ -208,10 +208,10 @@ impl Revision {
         Ok(changed)
     }
 
-    fn describe_changed(&mut self, root: &Path, changed: &BTreeSet<PathBuf>) -> Result<(), ProgramError> {
+    fn describe_changed(&mut self, root: &Path, commit: &str, changed: &BTreeSet<PathBuf>) -> Result<(), ProgramError> {
         let paths = Vec::from_iter(changed.iter().filter(|path| self.blobs.contains_key(*path)));
         let ids = Vec::from_iter(paths.iter().map(|path| &self.blobs[*path].id));
-        let sizes = ask_for_each(root, &["cat-file", "--batch-check=%(objectsize)"], &ids)?;
+        let sizes = read_sizes(root, commit, &ids)?;
 
         let names: String = paths.iter().map(|path| format!("{}\0", path.display())).collect();
         let asked = ["check-attr", "-z", "--stdin", "filter", "working-tree-encoding"];
@@ -220,12 +220,12 @@ impl Revision {
         let is_set = |row: &&[&str]| !["unspecified", "unset"].contains(&row[2]);
         let filtered = BTreeSet::from_iter(rows.chunks_exact(3).filter(is_set).map(|row| Path::new(row[0])));
 
-        for (path, size) in paths.into_iter().zip(sizes) {
+        for path in paths {
             let blob = self.blobs.get_mut(path).expect("only such paths were asked for");
-            blob.content = match size.parse() {
-                Ok(size) if filtered.contains(&**path) && !blob.is_link => Content::Filtered(size),
-                Ok(size) => Content::Stored(size),
-                Err(_) => Content::Missing,
+            blob.content = match sizes.get(&blob.id).copied() {
+                Some(size) if filtered.contains(&**path) && !blob.is_link => Content::Filtered(size),
+                Some(size) => Content::Stored(size),
+                None => Content::Missing,
             };
         }
         Ok(())
@@ -419,6 +419,31 @@ impl Disk for Revision {
     fn run(&self, call: &Call<'_>) -> Result<Vec<u8>, ProgramError> {
         RealDisk.run(call)
     }
+}
+
+/// The sizes of a commit's blobs in bytes, by their IDs. The blobs that a partial clone lacks are left out.
+fn read_sizes(root: &Path, commit: &str, ids: &[&String]) -> Result<BTreeMap<String, u64>, ProgramError> {
+    let question = ["cat-file", "--batch-check=%(objectname) %(objectsize)"];
+    let rows = match ask_for_each(root, &question, ids) {
+        // git 2.39 exits at the first blob that it may not download, where later versions print "missing".
+        Err(ProgramError::Failed(..)) => {
+            let objects = line(root, &["rev-list", "--objects", "--missing=print", &format!("{commit}^{{tree}}")])?;
+            let missing = BTreeSet::from_iter(objects.lines().filter_map(|row| row.strip_prefix('?')));
+            let present = Vec::from_iter(ids.iter().copied().filter(|id| !missing.contains(id.as_str())));
+            ask_for_each(root, &question, &present)?
+        }
+        rows => rows?,
+    };
+
+    let mut sizes = BTreeMap::new();
+    for row in rows {
+        if let Some((id, size)) = row.split_once(' ')
+            && let Ok(size) = size.parse()
+        {
+            sizes.insert(id.to_owned(), size);
+        }
+    }
+    Ok(sizes)
 }
 
 pub(crate) fn run_git(folder: &Path, arguments: &[&str], input: &[u8]) -> Result<Vec<u8>, ProgramError> {
