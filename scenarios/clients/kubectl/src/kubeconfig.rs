@@ -84,9 +84,14 @@ impl Kubeconfigs {
         self.0.files.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
     }
 
-    /// Removes what a tool for local clusters has written, as that tool does when it deletes its cluster.
+    /// Removes what a tool for local clusters has written, as that tool does when it deletes its cluster. The
+    /// cluster's `context` may not be in the file, which gets such a context only when a command uses it.
+    ///
+    /// Models: kind pkg/cluster/internal/kubeconfig/internal/kubeconfig/remove.go, minikube
+    /// pkg/minikube/kubeconfig/context.go (DeleteContext).
     #[doc(hidden)]
-    pub fn remove_local_cluster(&mut self) {
+    pub fn remove_local_cluster(&mut self, context: &str) {
+        self.0.deleted.insert(context.to_owned());
         let Some(config) = self.0.files.get_mut(DEFAULT_FILE) else { return };
         self.0.deleted.extend(config.contexts.keys().filter(|name| is_local(name)).cloned());
         config.clusters.retain(|name, _| name != CLUSTER && !is_local(name));
@@ -97,14 +102,17 @@ impl Kubeconfigs {
         }
     }
 
-    /// The files after a tool has created a new cluster with this name.
+    /// The files after a tool has created a new cluster with this context.
     #[doc(hidden)]
-    pub fn renew_for_cluster(&self, name: &str) -> Kubeconfigs {
+    pub fn renew_for_cluster(&self, context: &str) -> Kubeconfigs {
         let mut deleted = self.0.deleted.clone();
-        for context in [name.to_owned(), format!("kind-{name}"), format!("k3d-{name}")] {
-            deleted.remove(&context);
-        }
+        deleted.remove(context);
         Kubeconfigs(Stored { deleted, ..Kubeconfigs::default().0 })
+    }
+
+    /// Whether a context, a cluster or a user of this name exists without an entry in a file.
+    pub(crate) fn implies_entry(&self, name: &str) -> bool {
+        is_local(name) && !self.0.deleted.contains(name)
     }
 }
 
@@ -172,7 +180,7 @@ impl Config {
 
     /// Adds the context that a tool for local clusters creates, if `name` is the name of one.
     pub fn add_local(&mut self, name: &str, all: &Kubeconfigs) {
-        if is_local(name) && !self.contexts.contains_key(name) && !all.0.deleted.contains(name) {
+        if all.implies_entry(name) && !self.contexts.contains_key(name) {
             let admin = Config::of_admin();
             self.clusters.entry(name.into()).or_insert_with(|| admin.clusters[CLUSTER].clone());
             self.users.entry(name.into()).or_insert_with(|| admin.users[ADMIN].clone());

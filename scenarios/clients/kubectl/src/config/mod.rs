@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 
 use super::errors::Failure;
 use super::flags::Args;
-use super::kubeconfig::{Config, DEFAULT_FILE, Kubeconfigs, is_local};
+use super::kubeconfig::{Config, DEFAULT_FILE, Kubeconfigs};
 use super::replay::{Session, Step};
 
 /// The path of the file that a command reads and writes.
@@ -129,11 +129,14 @@ pub(crate) fn select(session: &Session, args: &Args) -> Result<Selected, Failure
         None => return Err(no_context(&name)),
     };
     let cluster = args.global("cluster").unwrap_or(text(context, "/cluster"));
-    if args.global("server").is_none() && !config.clusters.contains_key(cluster) && !is_local(cluster) {
+    if args.global("server").is_none()
+        && !config.clusters.contains_key(cluster)
+        && !session.kubeconfigs.implies_entry(cluster)
+    {
         return Err(args.global("cluster").map_or_else(no_server, no_cluster));
     }
     let user = args.global("user").unwrap_or(text(context, "/user"));
-    if args.global("user").is_some() && !config.users.contains_key(user) && !is_local(user) {
+    if args.global("user").is_some() && !config.users.contains_key(user) && !session.kubeconfigs.implies_entry(user) {
         return Err(no_user(user));
     }
     let namespace = Some(text(context, "/namespace").to_string()).filter(|namespace| !namespace.is_empty());

@@ -13,7 +13,7 @@ use super::observer::Observer;
 use super::process::Program;
 use super::sampler::Sampler;
 use super::states::States;
-use super::workstation::{Clusters, Plan};
+use super::workstation::{Clusters, LocalCluster, Plan};
 use super::{ProcessId, Recording, Session, StartError, trace};
 use crate::interrupt::Interrupt;
 
@@ -72,7 +72,7 @@ impl Session {
 }
 
 /// Keeps the cluster as it is for the charts, and switches its nodes off for good.
-pub(super) fn delete_cluster(session: &mut Session) {
+pub(super) fn delete_cluster(session: &mut Session, cluster: &LocalCluster) {
     let copy = copy_cluster(session);
     if let Some(clusters) = session.clusters_mut() {
         clusters.deleted = Some(Box::new(copy));
@@ -83,7 +83,7 @@ pub(super) fn delete_cluster(session: &mut Session) {
         drop(session.crash(&format!("node/{}", node.name), false));
     }
 
-    Arc::make_mut(&mut session.kubeconfigs).remove_local_cluster();
+    Arc::make_mut(&mut session.kubeconfigs).remove_local_cluster(&cluster.name_context());
     let kubeconfigs = session.kubeconfigs.clone();
     session.expect_hosts().write_kubeconfigs(&kubeconfigs);
 }
@@ -108,8 +108,8 @@ pub(super) fn replace_cluster(session: &mut Session, plan: Plan) -> Result<(), S
     if let Some(recorder) = &mut session.recorder {
         recorder.go_on_in(&new.world);
     }
-    if let Some(name) = session.clusters().and_then(|clusters| clusters.name.as_deref()) {
-        new.kubeconfigs = Arc::new(session.kubeconfigs.renew_for_cluster(name));
+    if let Some(cluster) = session.clusters().and_then(|clusters| clusters.created.as_ref()) {
+        new.kubeconfigs = Arc::new(session.kubeconfigs.renew_for_cluster(&cluster.name_context()));
     }
     let policy = session.following.judging.policy.clone();
     swap_clusters(session, &mut new);

@@ -16,8 +16,10 @@ const MAX_NODES: usize = 50;
 
 #[derive(Clone, Default)]
 pub struct Clusters {
-    /// The name that a tool has given to the present cluster.
-    pub(in crate::session) name: Option<String>,
+    /// The present cluster, if a tool has created or reported it.
+    pub(in crate::session) created: Option<LocalCluster>,
+    /// The profile that `minikube profile NAME` has made the default.
+    pub(super) minikube_profile: Option<String>,
     /// Whether the reader's commands have changed an object in it.
     pub(super) is_used: bool,
     /// Whether a set-up, which the reader does not see, has run in it.
@@ -28,6 +30,45 @@ pub struct Clusters {
     pub(in crate::session) earlier: Vec<Session>,
     /// What the first cluster was made from, if its nodes are only a guess.
     guessed: Option<Arc<(Value, Overrides)>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ClusterTool {
+    Kind,
+    K3d,
+    Minikube,
+}
+
+impl ClusterTool {
+    /// The name of a cluster for which the command gives none.
+    pub const fn usual_name(self) -> &'static str {
+        match self {
+            ClusterTool::Kind => "kind",
+            ClusterTool::K3d => "k3s-default",
+            ClusterTool::Minikube => "minikube",
+        }
+    }
+
+    pub fn name_cluster(self, name: &str) -> LocalCluster {
+        LocalCluster { tool: self, name: name.to_owned() }
+    }
+}
+
+/// A cluster as a tool knows it. No tool sees the clusters of another.
+#[derive(Clone, PartialEq, Eq)]
+pub(in crate::session) struct LocalCluster {
+    tool: ClusterTool,
+    pub name: String,
+}
+
+impl LocalCluster {
+    pub fn name_context(&self) -> String {
+        match self.tool {
+            ClusterTool::Kind => format!("kind-{}", self.name),
+            ClusterTool::K3d => format!("k3d-{}", self.name),
+            ClusterTool::Minikube => self.name.clone(),
+        }
+    }
 }
 
 /// The nodes that a tool's flags or configuration name.
@@ -109,32 +150,51 @@ impl Hosts<'_> {
         self.station.clusters.deleted.is_some()
     }
 
-    /// Whether a command that deletes the cluster of this name means the present one. The reader may know a cluster
-    /// that no command has created by any name.
-    pub(super) fn has_cluster(&self, name: &str) -> bool {
-        !self.is_deleted() && self.station.clusters.name.as_deref().is_none_or(|own| own == name)
+    /// The present cluster, if the tool knows it by this name, or by any name for `None`. A cluster that no command has
+    /// created is known to each tool by any name.
+    pub(super) fn find_cluster(&self, tool: ClusterTool, name: Option<&str>) -> Option<LocalCluster> {
+        if self.is_deleted() {
+            return None;
+        }
+        match &self.station.clusters.created {
+            Some(own) if own.tool == tool && name.is_none_or(|name| name == own.name) => Some(own.clone()),
+            Some(_) => None,
+            None => Some(tool.name_cluster(name.unwrap_or(tool.usual_name()))),
+        }
     }
 
-    /// Decides what a command gets that creates the cluster `name`. `usual` is the tool's default name. If the command
-    /// names no `nodes`, a new cluster gets the `plain` ones, or else those of the first cluster.
+    /// Reports that a command acts on the present cluster although it names another. The name may be a mistake, or the
+    /// reader may have that cluster too.
+    pub(super) fn note_other_cluster(&mut self, tool: ClusterTool, name: &str) {
+        let named = tool.name_cluster(name);
+        if let Some(own) = &self.station.clusters.created
+            && *own != named
+        {
+            let assumed = format!("be {}, the last cluster that was created", own.name_context());
+            self.assume(&format!("the cluster {}", named.name_context()), &assumed);
+        }
+    }
+
+    /// Decides what a command gets that creates a cluster. If the command names no `nodes`, a new cluster gets the
+    /// `plain` ones, or else those of the first cluster.
     pub(super) fn plan_creation(
         &mut self,
+        tool: ClusterTool,
         name: &str,
-        usual: &str,
         nodes: Option<&WantedNodes>,
         plain: Option<&WantedNodes>,
     ) -> Creation {
         let has_nodes = nodes.is_some_and(|nodes| self.has_nodes(nodes));
         let is_deleted = self.is_deleted();
         let clusters = &mut self.station.clusters;
-        let previous = clusters.name.replace(name.to_owned());
+        let previous = clusters.created.replace(tool.name_cluster(name));
         if previous.is_none() && clusters.is_prepared && !is_deleted {
             return Creation { plan: None, has_wanted_nodes: has_nodes };
         }
 
         // The cluster that no command has created is the reader's usual one, once the reader has worked in it.
-        let previous = previous.or_else(|| clusters.is_used.then(|| usual.to_owned()));
-        let is_another = previous.as_ref().is_some_and(|previous| previous != name);
+        let previous = previous.or_else(|| clusters.is_used.then(|| tool.name_cluster(tool.usual_name())));
+        let is_another = previous.is_some() && previous != clusters.created;
         let described = nodes.and_then(|nodes| clusters.describe(nodes));
         let has_wanted_nodes = has_nodes || described.is_some();
         let is_new = is_deleted || is_another || described.is_some() && !has_nodes;
@@ -144,7 +204,7 @@ impl Hosts<'_> {
         if !is_deleted && let Some(previous) = previous {
             let assumed = if plan.is_some() { "take the place of the first" } else { "be the first, with its objects" };
             let second = AssumptionKind::SecondCluster.about(format!("cluster {name}"));
-            self.world.report_assumption(second.subject(format!("{previous}, then {name}")).detail(assumed));
+            self.world.report_assumption(second.subject(format!("{}, then {name}", previous.name)).detail(assumed));
         }
         Creation { plan, has_wanted_nodes }
     }

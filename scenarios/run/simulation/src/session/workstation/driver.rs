@@ -33,6 +33,14 @@ pub(in crate::session) struct Invocation {
     pub cwd: String,
 }
 
+impl Invocation {
+    /// `None` if the environment variable is not set, or empty.
+    pub fn read_variable(&self, name: &str) -> Option<&str> {
+        let (_, value) = self.env.iter().rfind(|(own, _)| own == name)?;
+        if value.is_empty() { None } else { Some(value) }
+    }
+}
+
 // What the parts borrow.
 impl Session {
     /// `None` until the machine is opened.
@@ -321,8 +329,8 @@ impl Session {
             Next::Kubectl(args) => self.start_client(Caller::Program(request), "kubectl", &args, invocation),
             Next::Continue(rest) => self.continue_with(request, rest),
             Next::AwaitApiServer => self.continue_starts(),
-            Next::Delete(done) => {
-                replacement::delete_cluster(self);
+            Next::Delete(cluster, done) => {
+                replacement::delete_cluster(self, &cluster);
                 self.expect_hosts().note_cluster_change(ClusterChange::Deleted);
                 self.finish_tool(request, *done, invocation);
             }

@@ -56,7 +56,7 @@ use wavetank_engine::setup::Setup;
 pub(super) use self::clients::Client;
 #[doc(hidden)]
 pub use self::clusters::Clusters;
-pub(super) use self::clusters::Plan;
+pub(super) use self::clusters::{LocalCluster, Plan};
 pub(super) use self::driver::Invocation;
 #[doc(hidden)]
 pub use self::facts::{ClusterChange, CommandFacts, KubectlFailure};

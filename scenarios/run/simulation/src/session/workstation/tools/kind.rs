@@ -12,9 +12,11 @@ use super::flags::KIND;
 use super::kind_config::Config;
 use super::{Done, Line, Rest, local_images, text};
 use crate::session::workstation::Invocation;
+use crate::session::workstation::clusters::ClusterTool;
 use crate::session::workstation::hosts::Hosts;
 
-const USUAL_NAME: &str = "kind";
+const TOOL: ClusterTool = ClusterTool::Kind;
+const USUAL_NAME: &str = TOOL.usual_name();
 const VERSION: &str = "v0.32.0";
 const KUBERNETES: &str = "v1.36.2";
 const IMAGE: &str = "kindest/node:v1.36.2";
@@ -24,31 +26,44 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocatio
         Ok(line) => line,
         Err(done) => return done,
     };
-    let name = line.value(&["name"]).unwrap_or(USUAL_NAME);
+    let name = read_name(&line, invocation).unwrap_or(USUAL_NAME);
     let nodes: Vec<String> = hosts.world.setup().nodes.iter().map(|node| node.name.to_string()).collect();
-    match (line.operand(0), line.operand(1)) {
+    let command = (line.operand(0), line.operand(1));
+    if matches!(command, ("export" | "load", _) | ("get", "kubeconfig" | "nodes")) && !hosts.is_deleted() {
+        hosts.note_other_cluster(TOOL, name);
+    }
+
+    match command {
         ("create", "cluster") => create(hosts, &line, invocation),
         ("delete", "cluster") => delete(hosts, name, &nodes),
         ("delete", "clusters") => {
-            let own = hosts.station.clusters.name.as_deref().unwrap_or(USUAL_NAME);
-            let is_meant = line.has(&["all"]) || line.operands[2..].iter().any(|name| hosts.has_cluster(name));
-            if is_meant { delete(hosts, own, &nodes) } else { Done::reported(String::new()) }
+            let named = line.operands[2..].iter().find_map(|name| hosts.find_cluster(TOOL, Some(name)));
+            let meant = if line.has(&["all"]) { hosts.find_cluster(TOOL, None) } else { named };
+            match meant {
+                Some(cluster) => delete(hosts, &cluster.name, &nodes),
+                None => Done::reported(String::new()),
+            }
         }
-        ("get", "clusters") if hosts.is_off() => Done::reported("No kind clusters found.\n"),
-        ("get", "clusters") => {
-            Done::printed(format!("{}\n", hosts.station.clusters.name.as_deref().unwrap_or(USUAL_NAME)))
-        }
+        ("get", "clusters") => match hosts.find_cluster(TOOL, None) {
+            Some(cluster) if !hosts.is_off() => Done::printed(format!("{}\n", cluster.name)),
+            _ => Done::reported("No kind clusters found.\n"),
+        },
         ("get", "nodes") if hosts.is_off() => Done::reported(format!("No kind nodes found for cluster {name:?}.\n")),
         ("get", "nodes") => Done::printed(nodes.join("\n") + "\n"),
         ("get", "kubeconfig") => Done::Kubectl(["config", "view", "--raw", "--minify"].map(str::to_owned).to_vec()),
         ("export", "kubeconfig") => Done::After(use_context(name, format!("Set kubectl context to \"kind-{name}\"\n"))),
         ("export", "logs") if hosts.is_off() => Done::failed(format!("ERROR: unknown cluster {name:?}\n"), 1),
         ("export", "logs") => export_logs(hosts, name, line.operand(2)),
+        ("load", _) if hosts.is_deleted() => Done::failed(format!("ERROR: no nodes found for cluster {name:?}\n"), 1),
         ("load", "docker-image") => local_images::load_into_kind(hosts, &line),
         ("load", "image-archive") => Done::reported(String::new()),
         ("version", _) => Done::printed(version() + "\n"),
         (verb, what) => Done::Missing(format!("kind {verb} {what}").trim_end().to_owned()),
     }
+}
+
+fn read_name<'a>(line: &'a Line, invocation: &'a Invocation) -> Option<&'a str> {
+    line.value(&["name"]).or(invocation.read_variable("KIND_CLUSTER_NAME"))
 }
 
 fn version() -> String {
@@ -98,13 +113,13 @@ fn timestamp(at: Instant) -> String {
 
 fn create(hosts: &mut Hosts<'_>, line: &Line, invocation: &Invocation) -> Done {
     let config = line.value(&["config"]).and_then(|path| read_config(hosts, path, invocation));
-    let named = line.value(&["name"]).or(config.as_ref().and_then(|config| config.name.as_deref()));
+    let named = read_name(line, invocation).or(config.as_ref().and_then(|config| config.name.as_deref()));
     let name = named.unwrap_or(USUAL_NAME).to_owned();
     let nodes = config.as_ref().map(|config| config.list_nodes(&name));
     // A lesson with the usual name may count on the first cluster's workers.
     let is_plain = name != USUAL_NAME && !line.has(&["config"]);
     let plain = is_plain.then(|| Config::default().list_nodes(&name));
-    let creation = hosts.plan_creation(&name, USUAL_NAME, nodes.as_ref(), plain.as_ref());
+    let creation = hosts.plan_creation(TOOL, &name, nodes.as_ref(), plain.as_ref());
 
     let mut labelling = Vec::new();
     match config {
@@ -116,6 +131,7 @@ fn create(hosts: &mut Hosts<'_>, line: &Line, invocation: &Invocation) -> Done {
         }
         _ => hosts.note_ignored("kind create cluster", line, &["config"]),
     }
+    hosts.note_other_version("kind create cluster", line, "image");
     hosts.station.images.needs_loading = true;
     let report = move |hosts: &Hosts<'_>| {
         let mut rest = report_creation(&name, hosts.world.setup().nodes.len());
@@ -135,10 +151,9 @@ fn read_config(hosts: &Hosts<'_>, path: &str, invocation: &Invocation) -> Option
 
 fn delete(hosts: &Hosts<'_>, name: &str, nodes: &[String]) -> Done {
     let deleting = format!("Deleting cluster {name:?} ...\n");
-    if !hosts.has_cluster(name) {
-        return Done::reported(deleting);
-    }
-    Done::Deletes(Box::new(Done::reported(format!("{deleting}Deleted nodes: [\"{}\"]\n", nodes.join("\" \"")))))
+    let Some(cluster) = hosts.find_cluster(TOOL, Some(name)) else { return Done::reported(deleting) };
+    let report = format!("{deleting}Deleted nodes: [\"{}\"]\n", nodes.join("\" \""));
+    Done::Deletes(cluster, Box::new(Done::reported(report)))
 }
 
 fn report_creation(name: &str, nodes: usize) -> Rest {
@@ -164,6 +179,6 @@ fn report_creation(name: &str, nodes: usize) -> Rest {
 }
 
 fn use_context(name: &str, stdout: String) -> Rest {
-    let words = ["config", "use-context", &format!("kind-{name}")].map(str::to_owned).to_vec();
+    let words = ["config", "use-context", &TOOL.name_cluster(name).name_context()].map(str::to_owned).to_vec();
     Rest { calls: [(words, None)].into(), stdout }
 }

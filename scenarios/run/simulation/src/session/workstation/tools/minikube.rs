@@ -15,13 +15,21 @@ use serde_json::{Value, json};
 use super::flags::MINIKUBE;
 use super::table::boxed;
 use super::{Done, Line, Rest, local_images, remote};
-use crate::session::workstation::clusters::WantedNodes;
+use crate::session::workstation::Invocation;
+use crate::session::workstation::clusters::{ClusterTool, WantedNodes};
 use crate::session::workstation::hosts::Hosts;
 
+const TOOL: ClusterTool = ClusterTool::Minikube;
 const VERSION: &str = "v1.38.1";
 const KUBERNETES: &str = "v1.36.2";
+const NO_PROFILE: &str = "\n🤹  Exiting due to MK_USAGE_NO_PROFILE: No minikube profile was found.\n💡  Suggestion: \n\n    \
+    You can create one using 'minikube start'.\n\n";
 
-pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
+// The exit codes of pkg/minikube/reason/exitcodes.go.
+const USAGE_ERROR: i32 = 14;
+const GUEST_NOT_FOUND: i32 = 85;
+
+pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocation) -> Done {
     let line = match args.first().is_some_and(|verb| verb == "kubectl") {
         true => Line::of(args, &[], 1),
         false => match MINIKUBE.read(args) {
@@ -29,7 +37,16 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
             Err(done) => return done,
         },
     };
-    let profile = line.value(&["profile"]).unwrap_or("minikube").to_owned();
+    let default_profile = hosts.station.clusters.minikube_profile.as_deref().unwrap_or(TOOL.usual_name());
+    let named = line.value(&["profile"]).or(invocation.read_variable("MINIKUBE_PROFILE"));
+    let profile = named.unwrap_or(default_profile).to_owned();
+    if needs_cluster(&line) {
+        if hosts.is_deleted() {
+            return report_missing(&profile);
+        }
+        hosts.note_other_cluster(TOOL, &profile);
+    }
+
     match (line.operand(0), line.operand(1)) {
         (verb @ ("addons" | "profile" | "service" | "status" | "version"), _)
             if line.value(&["output"]).is_some_and(|format| matches!(format, "json" | "yaml")) =>
@@ -62,9 +79,16 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
                     .collect::<String>(),
             )
         }
-        ("profile", "list") => Done::printed(profiles(hosts, &profile)),
+        ("profile", "list") => match hosts.find_cluster(TOOL, Some(&profile)).or(hosts.find_cluster(TOOL, None)) {
+            Some(cluster) => Done::printed(profiles(hosts, &cluster.name)),
+            None => Done::failed(NO_PROFILE, USAGE_ERROR),
+        },
         ("profile", "") => Done::printed(format!("{profile}\n")),
-        ("profile", name) => Done::printed(format!("✅  minikube profile was successfully set to {name}\n")),
+        ("profile", name) => {
+            let name = if name == "default" { TOOL.usual_name() } else { name };
+            hosts.station.clusters.minikube_profile = Some(name.to_owned());
+            Done::printed(format!("✅  minikube profile was successfully set to {name}\n"))
+        }
         ("update-context", _) => Done::printed(format!(
             "🙄  No changes required for the \"{profile}\" context\n💗  Current context is \"{profile}\"\n"
         )),
@@ -80,27 +104,26 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
                 .collect();
             hosts.power(false).then(Done::printed(format!("{stopping}🛑  {count} {nodes} stopped.\n")))
         }
-        ("delete", _) if hosts.is_deleted() || !hosts.has_cluster(&profile) && line.has(&["profile"]) => {
-            Done::printed(format!(
-                "🙄  \"{profile}\" profile does not exist, trying anyways.\n💀  Removed all traces of the \"{profile}\" \
-                 cluster.\n"
-            ))
-        }
-        ("delete", _) => {
-            let names: Vec<String> =
-                (0..hosts.world.setup().nodes.len() as u32).map(|node| hosts.node_name(node)).collect();
-            let containers: String =
-                names.iter().map(|name| format!("🔥  Deleting container \"{name}\" ...\n")).collect();
-            let folders: String =
-                names.iter().map(|name| format!("🔥  Removing /root/.minikube/machines/{name} ...\n")).collect();
-            hosts.station.initialised = false;
-            Done::Deletes(Box::new(Done::printed(format!(
-                "🔥  Deleting \"{profile}\" in docker ...\n{containers}{folders}💀  Removed all traces of the \"{profile}\" \
-                 cluster.\n"
-            ))))
-        }
+        ("delete", _) => delete(hosts, &profile, &line),
         (verb, what) => Done::Missing(format!("minikube {verb} {what}").trim_end().to_owned()),
     }
+}
+
+fn needs_cluster(line: &Line) -> bool {
+    match line.operand(0) {
+        "addons" => line.operand(1) != "list",
+        verb => matches!(verb, "ip" | "node" | "service" | "ssh" | "status" | "stop"),
+    }
+}
+
+/// Models: minikube pkg/minikube/mustload/mustload.go.
+fn report_missing(profile: &str) -> Done {
+    let flag = if profile == TOOL.usual_name() { String::new() } else { format!(" -p {profile}") };
+    let stdout = format!(
+        "🤷  Profile \"{profile}\" not found. Run \"minikube profile list\" to view all profiles.\n\
+         👉  To start a cluster, run: \"minikube start{flag}\"\n"
+    );
+    Done::Ended { stdout, stderr: String::new(), code: GUEST_NOT_FOUND }
 }
 
 /// The first start reports the creation of the cluster, later ones find it.
@@ -110,14 +133,15 @@ fn start(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
         line,
         &["addons", "extra-config", "feature-gates", "ha", "mount", "mount-string"],
     );
+    hosts.note_other_version("minikube start", line, "kubernetes-version");
 
     let count = line.value(&["nodes"]).and_then(|count| count.parse::<u8>().ok());
     let is_first = !std::mem::replace(&mut hosts.station.initialised, true);
-    let new = is_first || hosts.is_deleted() || line.has(&["profile"]) && !hosts.has_cluster(profile);
+    let new = is_first || hosts.find_cluster(TOOL, Some(profile)).is_none();
     // minikube does not change the nodes of a cluster that exists.
     let nodes = count.map(|count| list_nodes(profile, count));
     let plain = list_nodes(profile, 1);
-    let creation = new.then(|| hosts.plan_creation(profile, "minikube", nodes.as_ref(), Some(&plain)));
+    let creation = new.then(|| hosts.plan_creation(TOOL, profile, nodes.as_ref(), Some(&plain)));
     let has_count = count.map(usize::from) == Some(hosts.world.setup().nodes.len());
     if !has_count && !creation.as_ref().is_some_and(|creation| creation.has_wanted_nodes) {
         hosts.note_ignored("minikube start", line, &["nodes"]);
@@ -126,6 +150,24 @@ fn start(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
     let profile = profile.to_owned();
     let plan = creation.and_then(|creation| creation.plan);
     hosts.create_cluster(plan, Box::new(move |hosts| report_start(hosts, &profile, new)))
+}
+
+fn delete(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
+    let meant = hosts.find_cluster(TOOL, if line.has(&["all"]) { None } else { Some(profile) });
+    let profile = meant.as_ref().map_or(profile, |cluster| &cluster.name).to_owned();
+    let removed = format!("💀  Removed all traces of the \"{profile}\" cluster.\n");
+    let Some(cluster) = meant else {
+        return Done::printed(format!("🙄  \"{profile}\" profile does not exist, trying anyways.\n{removed}"));
+    };
+
+    let names: Vec<String> = (0..hosts.world.setup().nodes.len() as u32).map(|node| hosts.node_name(node)).collect();
+    let containers: String = names.iter().map(|name| format!("🔥  Deleting container \"{name}\" ...\n")).collect();
+    let folders: String =
+        names.iter().map(|name| format!("🔥  Removing /root/.minikube/machines/{name} ...\n")).collect();
+    hosts.station.initialised = false;
+    hosts.station.clusters.minikube_profile = None;
+    let report = format!("🔥  Deleting \"{profile}\" in docker ...\n{containers}{folders}{removed}");
+    Done::Deletes(cluster, Box::new(Done::printed(report)))
 }
 
 fn list_nodes(profile: &str, count: u8) -> WantedNodes {

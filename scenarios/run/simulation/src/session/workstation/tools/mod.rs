@@ -29,7 +29,7 @@ use wavetank_engine::process::Process;
 
 use super::hosts::Hosts;
 use super::node::Unit;
-use super::{Invocation, NODE_SHELL, Plan, TERMINAL};
+use super::{Invocation, LocalCluster, NODE_SHELL, Plan, TERMINAL};
 
 /// What becomes of a call.
 pub(super) enum Done {
@@ -52,7 +52,7 @@ pub(super) enum Done {
     /// Nodes are switched on or off for it first. The session does that, as it keeps track of a script's faults.
     Switches(Power, Continuation),
     /// The cluster is deleted for it first.
-    Deletes(Box<Done>),
+    Deletes(LocalCluster, Box<Done>),
     /// A new cluster is started for it first.
     Replaces(Plan, Continuation),
 }
@@ -67,7 +67,7 @@ pub(super) enum Next {
     /// Continues it when [`Hosts::take_started`] returns it, which may be at once.
     AwaitApiServer,
     Switch(Power, Continuation),
-    Delete(Box<Done>),
+    Delete(LocalCluster, Box<Done>),
     Replace(Plan, Continuation),
 }
 
@@ -175,7 +175,7 @@ pub(super) fn call(hosts: &mut Hosts<'_>, name: &str, args: &[String], invocatio
         "kustomize" => kustomize::run(&hosts.station.machine.files().seen_from(cwd), args),
         "kind" => kind::run(hosts, args, invocation),
         "kubeadm" => kubeadm::run(hosts, args),
-        "minikube" => minikube::run(hosts, args),
+        "minikube" => minikube::run(hosts, args, invocation),
         "scp" => remote::scp(hosts, args, cwd),
         "service" => systemctl::service(hosts, args),
         "ssh" => remote::ssh(hosts, args),
@@ -197,7 +197,7 @@ impl Hosts<'_> {
             Done::Kubectl(words) => return Next::Kubectl(words),
             Done::After(rest) => return Next::Continue(rest),
             Done::Switches(power, then) => return Next::Switch(power, then),
-            Done::Deletes(done) => return Next::Delete(done),
+            Done::Deletes(cluster, done) => return Next::Delete(cluster, done),
             Done::Replaces(plan, then) => return Next::Replace(plan, then),
             Done::Started(rest) => {
                 self.station.starting.push((request, rest));
@@ -254,6 +254,14 @@ impl Hosts<'_> {
         for flag in flags.iter().filter(|flag| line.has(&[flag])) {
             let ignored = AssumptionKind::IgnoredFlag.about(TERMINAL.to_owned());
             self.world.report_assumption(ignored.subject(format!("{command} --{flag}")));
+        }
+    }
+
+    /// Reports a flag that asks for another minor version of Kubernetes, by its number or by an image.
+    fn note_other_version(&mut self, command: &str, line: &Line, flag: &str) {
+        let Some(wanted) = line.value(&[flag]) else { return };
+        if !["1.36", "latest", "stable"].iter().any(|simulated| wanted.contains(simulated)) {
+            self.note_ignored(command, line, &[flag]);
         }
     }
 
