@@ -4,7 +4,7 @@ use std::path::Path;
 
 use inputs::files::UserFiles;
 use page::{Command, Comparison, Page};
-use script::page::Unfinished;
+use script::page::{Outcome, Unfinished};
 use script::{Options, PageRun, Place, Script};
 
 use super::failure::{Failure, Kind};
@@ -53,8 +53,11 @@ pub(super) fn name_line(run: &PageRun, line: usize) -> String {
 fn problems(run: &PageRun, number: usize, command: &Command, comparison: Option<&Comparison>) -> Vec<String> {
     let Some(outcome) = run.outcomes.get(&number) else { return Vec::new() };
     let mut lines = Vec::from_iter(outcome.refused_file().map(|why| why.to_string()));
-    // A command whose output is not compared can still fail.
-    if !run.has_whole_output(number, command) && (!outcome.has_other_output || outcome.skipped.is_some()) {
+    if is_endless_wait(outcome) {
+        lines.push("is still waiting after 15 minutes, which the lesson does not expect".to_owned());
+        lines.push("if it is meant to hang, write `<!-- wavetank: fails -->` above it".to_owned());
+    }
+    if !is_judged(run, number, command, outcome) {
         return lines;
     }
 
@@ -73,13 +76,20 @@ fn problems(run: &PageRun, number: usize, command: &Command, comparison: Option<
                 lines.push("if it is meant to fail, write `<!-- wavetank: fails -->` above it".to_owned());
             }
         }
-        (None, None) if outcome.unfinished == Some(Unfinished::Wait) => {
-            lines.push("is still waiting after 15 minutes, which the lesson does not expect".to_owned());
-            lines.push("if it is meant to hang, write `<!-- wavetank: fails -->` above it".to_owned());
-        }
         _ => {}
     }
     lines
+}
+
+/// Whether a command waits in vain, and not for something that wavetank has left out.
+pub(super) fn is_endless_wait(outcome: &Outcome) -> bool {
+    outcome.unfinished == Some(Unfinished::Wait) && outcome.skipped.is_none()
+}
+
+/// Whether a command's output or exit code can fail the test. A command that the course has replaced can still fail,
+/// although its output is not compared.
+pub(super) fn is_judged(run: &PageRun, number: usize, command: &Command, outcome: &Outcome) -> bool {
+    run.has_whole_output(number, command) || outcome.has_other_output && outcome.skipped.is_none()
 }
 
 /// Whether the output that a command shares with later ones of its block has this line.

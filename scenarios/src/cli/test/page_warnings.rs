@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use page::Command;
 use script::PageRun;
-use script::page::{LeftOut, Outcome, Unfinished};
+use script::page::{LeftOut, Outcome};
 
-use super::page::{is_shown_below_block, name_line};
+use super::page::{is_endless_wait, is_judged, is_shown_below_block, name_line};
 
 /// Each warning is a sentence.
 pub(super) fn list_warnings(run: &PageRun) -> Vec<String> {
@@ -18,10 +18,13 @@ pub(super) fn list_warnings(run: &PageRun) -> Vec<String> {
         for excerpt in &outcome.unplaced_excerpts {
             warnings.push(format!("{}: {}", name_line(run, excerpt.line), excerpt.describe()));
         }
-        if outcome.unfinished == Some(Unfinished::Other) {
+        if outcome.unfinished.is_some() && !is_endless_wait(outcome) {
             warnings.push(format!("{place}: the command is still running after 15 minutes"));
         }
-        if let Some(error) = find_uncounted_error(command, outcome)
+        if let Some(code) = find_uncounted_exit(run, number, command, outcome) {
+            warnings.push(format!("{place}: the command ends with exit code {code}, without failing the test"));
+        }
+        if let Some(error) = find_uncounted_error(run, number, command, outcome)
             && !is_shown_below_block(run, number, error)
         {
             warnings.push(format!("{place}: a call of kubectl fails, without failing the test: {error}"));
@@ -37,14 +40,28 @@ pub(super) fn list_warnings(run: &PageRun) -> Vec<String> {
     warnings
 }
 
-/// An error that kubectl has printed in a pipe, a loop or a job, or beside a program that is not simulated. With `||`,
-/// the author expects it.
-fn find_uncounted_error<'a>(command: &Command, outcome: &'a Outcome) -> Option<&'a str> {
-    let is_judged = outcome.left_out.is_none() && (outcome.exit != Some(0) || command.shown.is_some());
-    if is_judged || command.fails || command.text.contains("||") {
+/// The output below a command takes the place of its exit code, as the "no" of `kubectl auth can-i` does. That proves
+/// nothing if the failure has printed nothing, or if the output is not compared.
+fn find_uncounted_exit(run: &PageRun, number: usize, command: &Command, outcome: &Outcome) -> Option<i32> {
+    if command.shown.is_none() || command.fails || outcome.skipped.is_some() || !outcome.has_failed() {
         return None;
     }
-    let printed = outcome.facts.remove_notices(&outcome.output);
+    let is_hidden = run.has_whole_output(number, command) && outcome.has_failed_silently();
+    if is_hidden || !is_judged(run, number, command, outcome) { outcome.exit } else { None }
+}
+
+/// An error that kubectl has printed in a pipe, a loop or a job, or beside a program that is not simulated. With `||`,
+/// the author expects it.
+fn find_uncounted_error<'a>(run: &PageRun, number: usize, command: &Command, outcome: &'a Outcome) -> Option<&'a str> {
+    let is_counted = outcome.left_out.is_none() && (outcome.exit != Some(0) || command.shown.is_some());
+    if is_counted || outcome.facts.failures.is_empty() || command.fails || command.text.contains("||") {
+        return None;
+    }
+
+    // A background job prints while later commands run.
+    let last = if command.text.trim_end().ends_with('&') { usize::MAX } else { number };
+    let outputs: String = run.outcomes.range(number..=last).map(|(_, later)| later.output.as_str()).collect();
+    let printed = outcome.facts.remove_notices(&outputs);
     let mut errors = outcome.facts.failures.iter().filter_map(|failure| failure.message.lines().next());
     errors.find(|error| printed.contains(error)).map(|error| error.trim_end_matches([':', ' ']))
 }

@@ -10,21 +10,43 @@ use simulation::session::workstation::TerminalId;
 
 use super::Following;
 use super::excerpts::{Placement, is_ellipsis, place_excerpt};
+use super::manifests::applies;
 
 const EDITORS: [&str; 8] = ["code", "emacs", "gedit", "nano", "nvim", "subl", "vi", "vim"];
 
-/// An excerpt that is an edit of a file, and fits several places there.
+/// An excerpt that is an edit of a file, and has no certain place there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct UnplacedExcerpt {
     pub line: usize,
     pub file: String,
+    obstacle: Obstacle,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Obstacle {
+    SeveralPlaces,
+    UnknownField,
 }
 
 impl UnplacedExcerpt {
     /// A clause.
     pub fn describe(&self) -> String {
-        format!("the excerpt fits several places in {}, so the file is applied without this edit", self.file)
+        let problem = match self.obstacle {
+            Obstacle::SeveralPlaces => "fits several places in",
+            Obstacle::UnknownField => "has a field that is unknown at its place in",
+        };
+        format!("the excerpt {problem} {}, so the file is applied without this edit", self.file)
+    }
+
+    /// What the author can do.
+    pub fn suggest_remedy(&self) -> &'static str {
+        match self.obstacle {
+            Obstacle::SeveralPlaces => {
+                "show the fields that lead to the place, such as the container's `name`, or the whole file"
+            }
+            Obstacle::UnknownField => "check the spelling and the indentation of its fields, or show the whole file",
+        }
     }
 }
 
@@ -173,12 +195,32 @@ impl Following {
                 return Some(new);
             }
             Placement::Ambiguous if self.used.insert(line) => {
-                self.unplaced.push(UnplacedExcerpt { line, file: path.to_owned() });
+                self.unplaced.push(UnplacedExcerpt { line, file: path.to_owned(), obstacle: Obstacle::SeveralPlaces });
+            }
+            Placement::UnknownField => {
+                let excerpt = UnplacedExcerpt { line, file: path.to_owned(), obstacle: Obstacle::UnknownField };
+                let current_command = self.run.outcomes.last_key_value().map_or(0, |(last, _)| last + 1);
+                self.misfits.push((current_command, excerpt));
             }
             Placement::Quoted => drop(self.used.insert(line)),
             Placement::Ambiguous | Placement::None => {}
         }
         None
+    }
+
+    /// Gives each apply that has changed nothing the excerpts with unknown fields above it. This waits for the end of
+    /// the page, because such an excerpt may turn out to be an edit of another file.
+    pub(super) fn report_misfits(&mut self) {
+        let mut known = self.used.clone();
+        for (number, excerpt) in std::mem::take(&mut self.misfits) {
+            if let Some(outcome) = self.run.outcomes.get_mut(&number)
+                && applies(&outcome.command)
+                && outcome.facts.changes.is_empty()
+                && known.insert(excerpt.line)
+            {
+                outcome.unplaced_excerpts.push(excerpt);
+            }
+        }
     }
 
     /// Writes what the page shows for a file since it was opened in an editor. False if it shows nothing.

@@ -14,6 +14,8 @@ pub(super) enum Placement {
     Quoted,
     /// It fits several places equally well.
     Ambiguous,
+    /// Its outermost fields have a place, but a field below them is unknown there, as in `spec: {replica: 4}`.
+    UnknownField,
     /// It fits nowhere, or one of the two is no YAML.
     None,
 }
@@ -52,7 +54,8 @@ pub(super) fn place_excerpt(manifest: &str, excerpt: &str) -> Placement {
     let Some(part) = read_excerpt(excerpt) else { return Placement::None };
     let Ok(mut objects) = kubectl::yaml_documents(manifest) else { return Placement::None };
 
-    let mut search = Search { types: Types::default(), part: &part, document: 0, found: Vec::new() };
+    let mut search =
+        Search { types: Types::default(), part: &part, document: 0, found: Vec::new(), knows_outer_fields: false };
     for (document, object) in objects.iter().enumerate() {
         if part.get("kind").is_none_or(|kind| object["kind"] == *kind) {
             let text = |field: &str| object[field].as_str().unwrap_or("");
@@ -73,6 +76,7 @@ pub(super) fn place_excerpt(manifest: &str, excerpt: &str) -> Placement {
         objects[candidate.document].pointer(&candidate.path).is_some_and(|place| contains(place, &part))
     };
     match &found[..] {
+        [] if search.knows_outer_fields => Placement::UnknownField,
         [] => Placement::None,
         _ if found.iter().any(is_quote) => Placement::Quoted,
         [only] => {
@@ -103,6 +107,8 @@ struct Search<'a> {
     part: &'a Value,
     document: usize,
     found: Vec<Candidate>,
+    /// Whether the schema of some place has the outermost fields of the excerpt.
+    knows_outer_fields: bool,
 }
 
 impl Search<'_> {
@@ -121,6 +127,7 @@ impl Search<'_> {
                 if can_have && !is_other_item {
                     self.found.push(Candidate { document: self.document, path: path.to_owned(), shared });
                 }
+                self.knows_outer_fields |= !is_other_item && self.has_outer_fields(own);
                 for (name, field) in fields {
                     let inner = self.types.find_field(own, name).unwrap_or(Type::ANY);
                     self.visit(field, inner, &format!("{path}/{}", name.replace('~', "~0").replace('/', "~1")));
@@ -128,6 +135,11 @@ impl Search<'_> {
             }
             _ => {}
         }
+    }
+
+    fn has_outer_fields(&mut self, own: Type) -> bool {
+        let Value::Object(fields) = self.part else { return false };
+        self.types.lists_fields(own) && fields.keys().all(|name| self.types.find_field(own, name).is_some())
     }
 
     /// Whether a type has all the fields of a value.
@@ -275,8 +287,9 @@ mod tests {
         let two = format!("{POD}{SIDECAR}");
         assert_eq!(place_excerpt(&two, "image: a:2"), Placement::Ambiguous);
         assert_eq!(place_excerpt(&two, "image: b:1"), Placement::Quoted);
+        assert_eq!(place_excerpt(POD, "spec:\n  type: NodePort"), Placement::UnknownField);
         let status = "status: {phase: Running}";
-        for excerpt in ["replicas: 4", "spec:\n  type: NodePort", "- a", "kind: Service\nspec: {}", "a: [", status] {
+        for excerpt in ["replicas: 4", "- a", "kind: Service\nspec: {}", "a: [", status] {
             assert_eq!(place_excerpt(POD, excerpt), Placement::None, "{excerpt}");
         }
     }

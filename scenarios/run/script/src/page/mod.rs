@@ -169,6 +169,9 @@ pub const HOLDS_BEFORE: &str = "holds before its commands";
 /// The reason for which a line is left out that turned out to be an output.
 pub const PRINTED_ABOVE: &str = "it is the output of the command above";
 
+/// The exit code of `timeout` when it has stopped its program.
+pub(crate) const TIMED_OUT: i32 = 124;
+
 impl Outcome {
     /// Why it lacked a file that the disk has. Unlike other commands that are left out, the author can mend it.
     pub fn refused_file(&self) -> Option<&str> {
@@ -178,6 +181,13 @@ impl Outcome {
     #[doc(hidden)]
     pub fn has_failed(&self) -> bool {
         self.exit.is_some_and(|code| code != 0) && !self.is_planned_timeout
+    }
+
+    /// Whether the command has failed without a sign of that in its output.
+    #[doc(hidden)]
+    pub fn has_failed_silently(&self) -> bool {
+        let is_cut_off = self.exit == Some(TIMED_OUT) && self.stderr.is_empty();
+        self.has_failed() && (is_cut_off || self.output.trim().is_empty())
     }
 
     /// Whether its output has a notice in the place of something that is not simulated.
@@ -241,6 +251,8 @@ pub(super) struct Following {
     last_applies: BTreeMap<String, usize>,
     /// Those for the command that is being typed.
     pub unplaced: Vec<UnplacedExcerpt>,
+    /// The excerpts with unknown fields, each with the number of the command that has read the file.
+    misfits: Vec<(usize, UnplacedExcerpt)>,
     /// The number on the page of each command that was typed, and those that have done more since.
     typed: BTreeMap<ProcessId, usize>,
     updated: BTreeSet<ProcessId>,
@@ -356,6 +368,7 @@ impl Following {
             first_uses: BTreeMap::new(),
             last_applies: BTreeMap::new(),
             unplaced: Vec::new(),
+            misfits: Vec::new(),
             typed: BTreeMap::new(),
             updated: BTreeSet::new(),
             has_guessed_nodes: compiled.has_guessed_nodes,

@@ -55,6 +55,7 @@ impl PageRun {
 impl Following {
     /// The results. Only now is it known which files were used, and which lines were outputs after all.
     pub fn finish(mut self) -> PageRun {
+        self.report_misfits();
         let mut page = Page::clone(&self.run.page);
         let outcomes: Vec<&Outcome> = self.run.outcomes.values().collect();
         page.untyped.retain(|untyped| {

@@ -77,7 +77,7 @@ fn decide_on_excerpts(lesson: &Lesson) -> impl Iterator<Item = Decision> {
     lesson.commands().flat_map(|command| &command.details.unplaced_excerpts).map(|(place, excerpt)| Decision {
         place: place.clone(),
         problem: excerpt.describe(),
-        action: "show the fields that lead to the place, such as the container's `name`, or the whole file".to_owned(),
+        action: excerpt.suggest_remedy().to_owned(),
         choice: None,
     })
 }

@@ -2,6 +2,8 @@
 
 use wavetank_engine::container::shell::{Call, Survey, is_shell};
 
+use crate::page::TIMED_OUT;
+
 /// Most commands within each other: `sudo`, `kubectl exec`, `sh -c` …
 const DEEPEST: usize = 8;
 
@@ -51,15 +53,23 @@ pub(super) fn has_time_limit(text: &str) -> bool {
 
 /// Whether an exit code only says that `timeout` has stopped a program which never ends by itself, such as a watch.
 pub(super) fn is_planned_timeout(text: &str, code: i32) -> bool {
-    const TIMED_OUT: i32 = 124;
     if code != TIMED_OUT {
         return false;
     }
-    let survey = Survey::of(&["bash", "-c", text]);
-    let calls = Vec::from_iter(survey.calls.iter().map(list_words));
-    let limited = Vec::from_iter(calls.iter().filter_map(|words| find_limited_program(words)));
-    // A script may be meant to leave its loop before the time is over.
-    !limited.is_empty() && limited.iter().all(|words| !is_shell(name(words)) && lasts(words, 0))
+    // A call after the last `timeout` has either returned this exit code itself, or has been skipped by `set -e`.
+    let mut ends_with_timeout = false;
+    for call in &Survey::of(&["bash", "-c", text]).calls {
+        let words = list_words(call);
+        let limited = find_limited_program(&words);
+        ends_with_timeout = limited.is_some();
+        let Some(limited) = limited else { continue };
+
+        // A script may be meant to leave its loop before the time is over.
+        if call.is_precondition || is_shell(name(limited)) || !lasts(limited, 0) {
+            return false;
+        }
+    }
+    ends_with_timeout
 }
 
 /// A program and those of its arguments that are no variables.
@@ -217,6 +227,22 @@ mod tests {
             "cat > a.sh <<E\nwatch ls\nE",
         ] {
             assert!(!line_lasts(text), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_timeout_is_planned_only_if_it_skips_no_command() {
+        for (text, is_planned) in [
+            ("kubectl wait pod/web --for=create --timeout 5s && WATCH", true),
+            ("WATCH; WATCH > pods.txt", true),
+            ("WATCH && kubectl create configmap a", false),
+            ("WATCH && cd next", false),
+            ("(WATCH) && WATCH", false),
+            ("bash -ec 'WATCH; kubectl create configmap a'", false),
+            ("WATCH; kubectl exec web -- timeout 1 nc db 5432", false),
+        ] {
+            let text = text.replace("WATCH", "timeout 5 kubectl get pods -w");
+            assert_eq!(is_planned_timeout(&text, TIMED_OUT), is_planned, "{text}");
         }
     }
 }
