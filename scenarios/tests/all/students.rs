@@ -30,6 +30,16 @@ fn run(folder: &Folder, lesson: &str) -> String {
     text
 }
 
+/// What `test` says of a lesson, without the lines that have its durations.
+fn run_test(name: &str, lesson: &str, code: i32) -> String {
+    let folder = Folder::new(name);
+    folder.write("lab.md", lesson);
+    let test = folder.run("test lab.md").ends(code);
+    let is_detail = |line: &&str| line.starts_with(' ') || line.starts_with("assumed: ");
+    let details = Vec::from_iter(test.stdout.lines().filter(is_detail)).join("\n");
+    format!("{}{details}", test.stderr)
+}
+
 #[test]
 fn what_is_not_simulated_is_a_fact_and_no_word_in_an_output() {
     let lesson = r#"
@@ -282,6 +292,90 @@ fn the_context_of_a_deleted_cluster_returns_only_with_its_name() {
          kind delete cluster --name b\nkind create cluster --name a\n{get}\n```\n"
     );
     insta::assert_snapshot!(run(&Folder::new("students-contexts"), &lesson));
+}
+
+#[test]
+fn a_tool_knows_only_its_own_cluster_and_context() {
+    let lesson = "```sh
+minikube start
+kind get clusters 2>&1
+minikube delete
+kind create cluster --name a
+kubectl --context minikube get nodes -o name 2>&1
+kubectl --cluster minikube get nodes -o name 2>&1
+minikube delete
+k3d cluster delete a
+kubectl get nodes -o name
+kind delete clusters --all
+k3d cluster create a >/dev/null
+kubectl --context kind-a get nodes -o name 2>&1
+k3d cluster delete --all
+minikube start
+kubectl --context minikube get nodes -o name
+```
+";
+    insta::assert_snapshot!(run(&Folder::new("students-tools"), lesson));
+}
+
+#[test]
+fn a_tool_reports_another_name_or_version_and_refuses_a_deleted_cluster() {
+    let lesson = "```sh
+minikube start -p lab --kubernetes-version=v1.28.0
+minikube ip
+minikube profile lab
+minikube stop
+minikube delete
+minikube status
+minikube profile list
+kind create cluster --name dev --image kindest/node:v1.36.2
+kind get nodes
+KIND_CLUSTER_NAME=dev kind delete cluster
+kind load docker-image shop:1 --name dev
+```
+";
+    insta::assert_snapshot!(run_test("students-names", lesson, 1));
+}
+
+#[test]
+fn a_test_warns_of_a_misspelled_excerpt_and_of_a_job_that_fails_later() {
+    let lesson = "```sh
+kubectl create deployment web --image=nginx:1.27 --dry-run=client -o yaml > web.yaml
+kubectl create service clusterip web --tcp=80 --dry-run=client -o yaml > service.yaml
+kubectl apply -f web.yaml -f service.yaml
+```
+Ask for more pods:
+```yaml
+spec:
+  replica: 4
+```
+Open a port on the nodes:
+```yaml
+spec:
+  type: NodePort
+```
+```sh
+kubectl apply -f web.yaml
+kubectl apply -f service.yaml
+kubectl wait --for=delete deployment/web --timeout=5s &
+sleep 10
+```
+";
+    insta::assert_snapshot!(run_test("students-late-warnings", lesson, 0));
+}
+
+#[test]
+fn the_output_of_a_block_does_not_hide_its_last_command() {
+    let mut lesson = "<!-- wavetank: cluster: nodes: 1 -->\n".to_owned();
+    for last in [
+        "kubectl wait --for=delete namespace/default --timeout=1h",
+        "timeout 5 kubectl wait --for=delete namespace/default",
+        "helm version\nkubectl create namespace BAD_",
+    ] {
+        lesson += &format!("```sh\nkubectl get namespace default -o name\n{last}\n```\n");
+        lesson += "Output:\n```\nnamespace/default\n```\n";
+    }
+    lesson += "```sh\ntimeout 5 kubectl get nodes -w && kubectl create configmap a\n```\n";
+    insta::assert_snapshot!(run_test("students-last-command", &lesson, 1));
 }
 
 #[test]
