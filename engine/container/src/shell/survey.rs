@@ -7,7 +7,7 @@ use container_data::pattern;
 
 use super::forecast::Forecast;
 use super::parse::{SyntaxError, parse};
-use super::syntax::{Command, Joint, Kind, Op, Script};
+use super::syntax::{Command, Kind, Op, Script};
 use super::{Dialect, builtins};
 
 /// Maximum depth of `sh -c` in the script of another.
@@ -40,8 +40,6 @@ pub struct Call {
     pub program: String,
     pub args: Vec<Word>,
     pub is_in_background: bool,
-    /// Whether an `&&` follows, so that a later command runs only if the call succeeds.
-    pub is_precondition: bool,
 }
 
 impl Survey {
@@ -144,19 +142,13 @@ struct Search {
     functions: BTreeSet<Arc<str>>,
     shells: usize,
     is_in_background: bool,
-    is_precondition: bool,
 }
 
 impl Search {
     fn program(&mut self, words: &[Word]) {
         let Some((Some(name), args)) = words.split_first() else { return };
         if !is_shell(name) {
-            let call = Call {
-                program: name.clone(),
-                args: args.to_vec(),
-                is_in_background: self.is_in_background,
-                is_precondition: self.is_precondition,
-            };
+            let call = Call { program: name.clone(), args: args.to_vec(), is_in_background: self.is_in_background };
             return self.survey.calls.push(call);
         }
         let Some(inline) = Inline::of(name, args).filter(|_| self.shells < MAX_SHELLS) else {
@@ -176,18 +168,10 @@ impl Search {
 
     fn script(&mut self, script: &Script) {
         let outer = self.is_in_background;
-        let is_in_precondition = self.is_precondition;
         for item in &script.0 {
             self.is_in_background = outer || item.background;
-            for (number, (_, pipeline)) in item.chain.iter().enumerate() {
-                let is_before_and = matches!(item.chain.get(number + 1), Some((Joint::And, _)));
-                self.is_precondition = is_in_precondition || is_before_and;
-                for command in &pipeline.commands {
-                    self.command(command);
-                }
-            }
+            item.chain.iter().flat_map(|(_, pipeline)| &pipeline.commands).for_each(|command| self.command(command));
         }
-        self.is_precondition = is_in_precondition;
         self.is_in_background = outer;
     }
 

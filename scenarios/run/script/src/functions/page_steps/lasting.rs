@@ -53,7 +53,7 @@ pub(super) fn has_time_limit(text: &str) -> bool {
 
 /// Whether an exit code only says that `timeout` has stopped a program which never ends by itself, such as a watch.
 pub(super) fn is_planned_timeout(text: &str, code: i32) -> bool {
-    if code != TIMED_OUT {
+    if code != TIMED_OUT || has_and_after_timeout(text) {
         return false;
     }
     // A call after the last `timeout` has either returned this exit code itself, or has been skipped by `set -e`.
@@ -65,11 +65,18 @@ pub(super) fn is_planned_timeout(text: &str, code: i32) -> bool {
         let Some(limited) = limited else { continue };
 
         // A script may be meant to leave its loop before the time is over.
-        if call.is_precondition || is_shell(name(limited)) || !lasts(limited, 0) {
+        if is_shell(name(limited)) || !lasts(limited, 0) {
             return false;
         }
     }
     ends_with_timeout
+}
+
+/// Whether a command line goes on with `&&` after a `timeout`, whose exit code then skips the rest.
+fn has_and_after_timeout(text: &str) -> bool {
+    let Some((before, _)) = text.rsplit_once("&&") else { return false };
+    let mut words = before.split(|c: char| c.is_whitespace() || "&;|(/'\"".contains(c));
+    words.any(|word| word == "timeout")
 }
 
 /// A program and those of its arguments that are no variables.
