@@ -1,6 +1,6 @@
 //! What the test of a lesson leaves open, so that "ok" is not taken for more than it means.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use page::Command;
 use script::PageRun;
@@ -37,7 +37,27 @@ pub(super) fn list_warnings(run: &PageRun) -> Vec<String> {
     for (reason, places) in uncompared {
         warnings.push(format!("the output of {} was not compared: {reason}", places.join(", ")));
     }
+    warnings.extend(describe_unapplied_blocks(run));
     warnings
+}
+
+/// Leaves out the excerpts that have a warning of their own.
+fn describe_unapplied_blocks(run: &PageRun) -> Option<String> {
+    let excerpts = run.outcomes.values().flat_map(|outcome| &outcome.unplaced_excerpts);
+    let mut named = BTreeSet::from_iter(excerpts.map(|excerpt| excerpt.line));
+    let mut places = Vec::new();
+    for block in run.list_unapplied_blocks() {
+        if named.insert(block.line) {
+            places.push(name_line(run, block.line));
+        }
+    }
+    if places.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "the YAML of {} was not applied: check the fields of an edit, and give an example the directive `skip`",
+        places.join(", ")
+    ))
 }
 
 /// The output below a command takes the place of its exit code, as the "no" of `kubectl auth can-i` does. That proves

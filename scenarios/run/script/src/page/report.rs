@@ -6,6 +6,7 @@ use page::{Omission, Page, Step, Untyped};
 use serde::Serialize;
 
 use super::edits::is_whole;
+use super::manifests::applies;
 use super::{Following, Outcome, PageRun};
 
 /// A command in a report.
@@ -44,6 +45,20 @@ impl PageRun {
             outcome: Outcome { line: in_file(outcome.line), ..outcome },
         };
         all.into_iter().map(entry).collect()
+    }
+
+    /// The blocks that no file has taken although a later command applies files. Each may be an edit that was not made.
+    #[doc(hidden)]
+    pub fn list_unapplied_blocks(&self) -> Vec<&Untyped> {
+        let mut last_apply = 0;
+        for outcome in self.outcomes.values() {
+            if outcome.exit.is_some() && applies(&outcome.command) {
+                last_apply = outcome.line;
+            }
+        }
+        let is_yaml =
+            |reason: &Omission| matches!(reason, Omission::Unused | Omission::Excerpt | Omission::OtherVersion(_));
+        self.page.untyped.iter().filter(|block| block.line < last_apply && is_yaml(&block.reason)).collect()
     }
 
     /// The results as a JSON list, in the order of the page.
