@@ -337,6 +337,62 @@ kind load docker-image shop:1 --name dev
 }
 
 #[test]
+fn a_tool_refuses_a_cluster_that_is_stopped_or_deleted() {
+    let lesson = "```sh
+k3d cluster create a --agents 1
+k3d cluster stop a b
+k3d cluster delete b a
+k3d node start k3d-a-agent-0
+k3d cluster start --all
+kind export kubeconfig
+minikube start
+minikube ssh --node m02 true
+minikube stop
+minikube ip
+minikube node list
+minikube delete
+minikube update-context
+minikube image load shop:1
+```
+";
+    insta::assert_snapshot!(run_test("students-refusals", lesson, 1));
+}
+
+#[test]
+fn minikube_writes_its_context_at_each_start() {
+    let lesson = "```sh
+minikube start -p lab --nodes 2 --namespace kube-system
+echo $(minikube -p lab ssh --node m02 hostname)
+kubectl config set-context --current --namespace=shop
+kubectl config use-context kubernetes-admin@kubernetes
+minikube -p lab update-context
+kubectl config get-contexts lab
+minikube start -p lab
+kubectl --context lab get services -o name
+minikube delete -p lab
+kubectl config get-contexts -o name
+```
+";
+    insta::assert_snapshot!(run(&Folder::new("students-profile"), lesson));
+}
+
+#[test]
+fn a_test_names_each_block_that_may_be_a_lost_edit() {
+    let mut lesson = "```sh
+kubectl create deployment web --image=nginx:1.27 --dry-run=client -o yaml > web.yaml
+kubectl apply -f web.yaml
+```
+"
+    .to_owned();
+    for excerpt in ["replica: 4", "spec: {pause: true}", "image: nginx:1.26", "replicas: [4"] {
+        lesson += &format!("Change this:\n```yaml\n{excerpt}\n```\n");
+    }
+    lesson += "<!-- wavetank: skip -->\n```yaml\nan: example\n```\n";
+    lesson += "```sh\nkubectl apply -f web.yaml\n```\n## Outlook\n```yaml\nanother: example\n```\n";
+    insta::assert_snapshot!(run_test("students-lost-edits", &lesson, 0));
+}
+
+#[test]
 fn a_test_warns_of_a_misspelled_excerpt_and_of_a_job_that_fails_later() {
     let lesson = "```sh
 kubectl create deployment web --image=nginx:1.27 --dry-run=client -o yaml > web.yaml

@@ -84,6 +84,28 @@ impl Kubeconfigs {
         self.0.files.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
     }
 
+    /// Writes the context of a local cluster anew, with its cluster and its user.
+    ///
+    /// Models: minikube pkg/minikube/kubeconfig/settings.go (PopulateFromSettings).
+    #[doc(hidden)]
+    pub fn write_local_context(&mut self, name: &str, namespace: &str) {
+        let admin = Config::of_admin();
+        let config = self.0.files.entry(DEFAULT_FILE.to_owned()).or_default();
+        config.clusters.insert(name.into(), admin.clusters[CLUSTER].clone());
+        config.users.insert(name.into(), admin.users[ADMIN].clone());
+        config.contexts.insert(name.into(), json!({"cluster": name, "namespace": namespace, "user": name}));
+    }
+
+    /// Makes a context the current one, if the default file has it.
+    #[doc(hidden)]
+    pub fn select_context(&mut self, name: &str) {
+        if let Some(config) = self.0.files.get_mut(DEFAULT_FILE)
+            && config.contexts.contains_key(name)
+        {
+            name.clone_into(&mut config.current_context);
+        }
+    }
+
     /// Removes what a tool for local clusters has written, as that tool does when it deletes its cluster. The
     /// cluster's `context` may not be in the file, which gets such a context only when a command uses it.
     ///
@@ -94,9 +116,10 @@ impl Kubeconfigs {
         self.0.deleted.insert(context.to_owned());
         let Some(config) = self.0.files.get_mut(DEFAULT_FILE) else { return };
         self.0.deleted.extend(config.contexts.keys().filter(|name| is_local(name)).cloned());
-        config.clusters.retain(|name, _| name != CLUSTER && !is_local(name));
-        config.users.retain(|name, _| name != ADMIN && !is_local(name));
-        config.contexts.retain(|name, _| name != CONTEXT && !is_local(name));
+        let is_of_tool = |name: &str| name == context || is_local(name);
+        config.clusters.retain(|name, _| name != CLUSTER && !is_of_tool(name));
+        config.users.retain(|name, _| name != ADMIN && !is_of_tool(name));
+        config.contexts.retain(|name, _| name != CONTEXT && !is_of_tool(name));
         if !config.contexts.contains_key(&config.current_context) {
             config.current_context.clear();
         }

@@ -20,6 +20,8 @@ pub struct Clusters {
     pub(in crate::session) created: Option<LocalCluster>,
     /// The profile that `minikube profile NAME` has made the default.
     pub(super) minikube_profile: Option<String>,
+    /// What `minikube start --namespace` has chosen. The profile keeps that for its later starts.
+    pub(super) minikube_namespace: Option<String>,
     /// Whether the reader's commands have changed an object in it.
     pub(super) is_used: bool,
     /// Whether a set-up, which the reader does not see, has run in it.
@@ -108,6 +110,11 @@ impl Clusters {
         self.is_prepared = true;
     }
 
+    /// Whether the next command that creates a cluster gets the one that a set-up has prepared.
+    pub(super) fn has_prepared_cluster(&self) -> bool {
+        self.is_prepared && self.created.is_none() && self.deleted.is_none()
+    }
+
     /// The clusters that another one has replaced, the first one first.
     pub fn list_earlier(&self) -> &[Session] {
         &self.earlier
@@ -187,8 +194,9 @@ impl Hosts<'_> {
         let has_nodes = nodes.is_some_and(|nodes| self.has_nodes(nodes));
         let is_deleted = self.is_deleted();
         let clusters = &mut self.station.clusters;
+        let is_prepared = clusters.has_prepared_cluster();
         let previous = clusters.created.replace(tool.name_cluster(name));
-        if previous.is_none() && clusters.is_prepared && !is_deleted {
+        if is_prepared {
             return Creation { plan: None, has_wanted_nodes: has_nodes };
         }
 

@@ -2,6 +2,8 @@
 //! whole session. That is to start, wake and stop clients, to send requests to the API server, and to begin the faults
 //! of nodes without power.
 
+use std::sync::Arc;
+
 use container_data::load::{Answer, Call};
 use etcdctl::Tool;
 use inputs::files::decode;
@@ -343,6 +345,18 @@ impl Session {
                     Err(why) => Done::failed(format!("ERROR: failed to create cluster: {why}\n"), 1),
                 };
                 self.finish_tool(request, done, invocation);
+            }
+            Next::Configure(change, done) => {
+                let files = Arc::make_mut(&mut self.kubeconfigs);
+                if let Some(namespace) = &change.namespace {
+                    files.write_local_context(&change.name, namespace);
+                }
+                if change.becomes_current {
+                    files.select_context(&change.name);
+                }
+                let kubeconfigs = self.kubeconfigs.clone();
+                self.expect_hosts().write_kubeconfigs(&kubeconfigs);
+                self.finish_tool(request, *done, invocation);
             }
             Next::Switch(power, then) => {
                 for node in &power.nodes {

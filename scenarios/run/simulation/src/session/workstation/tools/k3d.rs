@@ -13,6 +13,7 @@ use crate::session::workstation::clusters::{ClusterTool, WantedNodes};
 use crate::session::workstation::hosts::Hosts;
 
 const TOOL: ClusterTool = ClusterTool::K3d;
+const NO_CLUSTERS: &str = "INFO[0000] No clusters found\n";
 const NO_K3S: &str = "wavetank: the nodes and add-ons are those of the simulated cluster, not those of k3s\n";
 
 pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
@@ -20,30 +21,27 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
         Ok(line) => line,
         Err(done) => return done,
     };
-    let name = Some(line.operand(2)).filter(|name| !name.is_empty()).unwrap_or(TOOL.usual_name());
-    let command = (line.operand(0), line.operand(1));
-    if matches!(command, ("cluster", "start" | "stop")) && !line.has(&["all"]) && !hosts.is_deleted() {
-        hosts.note_other_cluster(TOOL, name);
-    }
-
-    match command {
+    let name = list_names(&line)[0];
+    match (line.operand(0), line.operand(1)) {
         ("version", _) => Done::printed("k3d version v5.8.3\nk3s version v1.31.5-k3s1 (default)\n"),
         ("cluster", "create") => create(hosts, name, &line),
-        ("cluster", "start" | "stop") if hosts.is_deleted() => {
-            Done::failed("FATA[0000] No nodes found for given cluster\n", 1)
+        ("cluster", verb @ ("start" | "stop")) => switch_cluster(hosts, &line, verb == "start"),
+        ("cluster", "delete") => delete(hosts, &line),
+        ("node", "start" | "stop") if hosts.is_deleted() => {
+            let cause = format!("Didn't find container for node '{name}'");
+            Done::failed(format!("FATA[0000] failed to get container for node '{name}': {cause}\n"), 1)
         }
-        ("cluster", "start") => {
-            let stdout = log(format!("Started cluster '{name}'"));
-            hosts.power(true).then(Done::Started(Rest { stdout, ..Rest::default() }))
-        }
-        ("cluster", "stop") => hosts.power(false).then(Done::printed(log(format!("Stopped cluster '{name}'")))),
-        ("cluster", "delete") if line.has(&["all", "config"]) => delete(hosts, None),
-        ("cluster", "delete") => delete(hosts, Some(name)),
         ("node", verb @ ("start" | "stop")) if hosts.node_called(name).is_some() => {
             Power { nodes: vec![format!("node/{name}")], on: verb == "start" }.then(Done::printed(""))
         }
         (noun, verb) => Done::Missing(format!("k3d {noun} {verb}").trim_end().to_owned()),
     }
+}
+
+/// The names behind the verb, or else the usual name of a cluster.
+fn list_names(line: &Line) -> Vec<&str> {
+    let names = Vec::from_iter(line.operands.iter().skip(2).map(String::as_str).filter(|name| !name.is_empty()));
+    if names.is_empty() { vec![TOOL.usual_name()] } else { names }
 }
 
 fn log(text: String) -> String {
@@ -67,10 +65,37 @@ fn create(hosts: &mut Hosts<'_>, name: &str, line: &Line) -> Done {
     hosts.create_cluster(creation.plan, Box::new(|_| Done::Started(Rest { calls: [(context, None)].into(), stdout })))
 }
 
-fn delete(hosts: &Hosts<'_>, name: Option<&str>) -> Done {
-    let Some(cluster) = hosts.find_cluster(TOOL, name) else {
-        return Done::printed(log("No clusters found".to_owned()));
+fn switch_cluster(hosts: &mut Hosts<'_>, line: &Line, on: bool) -> Done {
+    let own = hosts.find_cluster(TOOL, None);
+    let names = if line.has(&["all"]) {
+        let Some(cluster) = &own else { return Done::printed(NO_CLUSTERS) };
+        vec![cluster.name.as_str()]
+    } else {
+        list_names(line)
     };
+    if hosts.is_deleted() {
+        return Done::failed("FATA[0000] No nodes found for given cluster\n", 1);
+    }
+
+    let verb = if on { "Started" } else { "Stopped" };
+    let mut stdout = String::new();
+    for name in names {
+        hosts.note_other_cluster(TOOL, name);
+        stdout.push_str(&log(format!("{verb} cluster '{name}'")));
+    }
+    let done = if on { Done::Started(Rest { stdout, ..Rest::default() }) } else { Done::printed(stdout) };
+    hosts.power(on).then(done)
+}
+
+fn delete(hosts: &Hosts<'_>, line: &Line) -> Done {
+    // The configuration is not read, so it may name any cluster.
+    let is_configured = line.has(&["config"]) && line.operand(2).is_empty();
+    let meant = if line.has(&["all"]) || is_configured {
+        hosts.find_cluster(TOOL, None)
+    } else {
+        list_names(line).into_iter().find_map(|name| hosts.find_cluster(TOOL, Some(name)))
+    };
+    let Some(cluster) = meant else { return Done::printed(NO_CLUSTERS) };
     let report = log(format!("Successfully deleted cluster {}!", cluster.name));
     Done::Deletes(cluster, Box::new(Done::printed(report)))
 }

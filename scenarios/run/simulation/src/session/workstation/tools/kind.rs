@@ -50,6 +50,10 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocatio
         },
         ("get", "nodes") if hosts.is_off() => Done::reported(format!("No kind nodes found for cluster {name:?}.\n")),
         ("get", "nodes") => Done::printed(nodes.join("\n") + "\n"),
+        ("get" | "export", "kubeconfig") if hosts.is_deleted() => {
+            let problem = format!("could not locate any control plane nodes for cluster named '{name}'");
+            Done::failed(format!("ERROR: {problem}. Use the --name option to select a different cluster\n"), 1)
+        }
         ("get", "kubeconfig") => Done::Kubectl(["config", "view", "--raw", "--minify"].map(str::to_owned).to_vec()),
         ("export", "kubeconfig") => Done::After(use_context(name, format!("Set kubectl context to \"kind-{name}\"\n"))),
         ("export", "logs") if hosts.is_off() => Done::failed(format!("ERROR: unknown cluster {name:?}\n"), 1),

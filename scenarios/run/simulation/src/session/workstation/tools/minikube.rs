@@ -7,6 +7,7 @@
 //! Left out, with the assumption `second-cluster`: several profiles at a time.
 
 mod add_ons;
+mod needs;
 mod service;
 
 use kubectl::GoTemplate;
@@ -14,9 +15,9 @@ use serde_json::{Value, json};
 
 use super::flags::MINIKUBE;
 use super::table::boxed;
-use super::{Done, Line, Rest, local_images, remote};
+use super::{ContextChange, Done, Line, Rest, local_images, remote};
 use crate::session::workstation::Invocation;
-use crate::session::workstation::clusters::{ClusterTool, WantedNodes};
+use crate::session::workstation::clusters::{ClusterTool, Clusters, WantedNodes};
 use crate::session::workstation::hosts::Hosts;
 
 const TOOL: ClusterTool = ClusterTool::Minikube;
@@ -27,6 +28,7 @@ const NO_PROFILE: &str = "\n🤹  Exiting due to MK_USAGE_NO_PROFILE: No minikub
 
 // The exit codes of pkg/minikube/reason/exitcodes.go.
 const USAGE_ERROR: i32 = 14;
+const GUEST_NOT_RUNNING: i32 = 83;
 const GUEST_NOT_FOUND: i32 = 85;
 
 pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocation) -> Done {
@@ -40,12 +42,10 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocatio
     let default_profile = hosts.station.clusters.minikube_profile.as_deref().unwrap_or(TOOL.usual_name());
     let named = line.value(&["profile"]).or(invocation.read_variable("MINIKUBE_PROFILE"));
     let profile = named.unwrap_or(default_profile).to_owned();
-    if needs_cluster(&line) {
-        if hosts.is_deleted() {
-            return report_missing(&profile);
-        }
-        hosts.note_other_cluster(TOOL, &profile);
+    if let Some(refusal) = needs::check_cluster(hosts, &line, &profile) {
+        return refusal;
     }
+    let node = find_node(hosts, &line);
 
     match (line.operand(0), line.operand(1)) {
         (verb @ ("addons" | "profile" | "service" | "status" | "version"), _)
@@ -55,18 +55,12 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocatio
         }
         ("start", _) => start(hosts, &profile, &line),
         ("status", _) => match line.value(&["format"]) {
-            Some(format) => formatted_status(hosts, &profile, format, line.value(&["node"])),
+            Some(format) => formatted_status(hosts, &profile, format, node),
             None => status(hosts, &profile),
         },
-        ("ip", _) => {
-            let node = line.value(&["node"]).and_then(|name| hosts.node_called(name)).unwrap_or(0);
-            Done::printed(format!("{}\n", hosts.world.setup().node_ip(node)))
-        }
+        ("ip", _) => Done::printed(format!("{}\n", hosts.world.setup().node_ip(node))),
         ("kubectl", _) => Done::Kubectl([&line.operands[1..], &line.rest].concat()),
-        ("ssh", _) => {
-            let node = line.value(&["node"]).and_then(|name| hosts.node_called(name)).unwrap_or(0);
-            remote::enter(hosts, node, &[&line.operands[1..], &line.rest].concat())
-        }
+        ("ssh", _) => remote::enter(hosts, node, &[&line.operands[1..], &line.rest].concat()),
         ("service", "list") => service::list(hosts, &line),
         ("service", name) => service::open(hosts, name, &line),
         ("addons", verb) => add_ons::run(hosts, verb, &line, &profile),
@@ -84,16 +78,17 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocatio
             None => Done::failed(NO_PROFILE, USAGE_ERROR),
         },
         ("profile", "") => Done::printed(format!("{profile}\n")),
-        ("profile", name) => {
-            let name = if name == "default" { TOOL.usual_name() } else { name };
-            hosts.station.clusters.minikube_profile = Some(name.to_owned());
-            Done::printed(format!("✅  minikube profile was successfully set to {name}\n"))
-        }
-        ("update-context", _) => Done::printed(format!(
-            "🙄  No changes required for the \"{profile}\" context\n💗  Current context is \"{profile}\"\n"
-        )),
+        ("profile", "default") => select_profile(hosts, TOOL.usual_name()),
+        ("profile", name) => select_profile(hosts, name),
+        ("update-context", _) => select_context(
+            &profile,
+            format!("🙄  No changes required for the \"{profile}\" context\n💗  Current context is \"{profile}\"\n"),
+        ),
         ("version", _) if line.has(&["short"]) => Done::printed(format!("{VERSION}\n")),
         ("version", _) => Done::printed(format!("minikube version: {VERSION}\n")),
+        ("stop", _) if line.has(&["all"]) && hosts.find_cluster(TOOL, None).is_none() => {
+            Done::printed("🛑  0 node stopped.\n")
+        }
         ("stop", _) => {
             let count = hosts.world.setup().nodes.len();
             let nodes = if count == 1 { "node" } else { "nodes" };
@@ -109,21 +104,33 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocatio
     }
 }
 
-fn needs_cluster(line: &Line) -> bool {
-    match line.operand(0) {
-        "addons" => line.operand(1) != "list",
-        verb => matches!(verb, "ip" | "node" | "service" | "ssh" | "status" | "stop"),
+/// The node that `--node` names, as `minikube-m02` or as `m02`, or else the control plane.
+fn find_node(hosts: &mut Hosts<'_>, line: &Line) -> u32 {
+    let Some(name) = line.value(&["node"]) else { return 0 };
+    let first = hosts.node_name(0);
+    let node = hosts.node_called(name).or_else(|| hosts.node_called(&format!("{first}-{name}")));
+    if node.is_none() {
+        hosts.assume(&format!("the node {name}"), &format!("be {first}"));
     }
+    node.unwrap_or(0)
 }
 
-/// Models: minikube pkg/minikube/mustload/mustload.go.
-fn report_missing(profile: &str) -> Done {
-    let flag = if profile == TOOL.usual_name() { String::new() } else { format!(" -p {profile}") };
-    let stdout = format!(
-        "🤷  Profile \"{profile}\" not found. Run \"minikube profile list\" to view all profiles.\n\
-         👉  To start a cluster, run: \"minikube start{flag}\"\n"
-    );
-    Done::Ended { stdout, stderr: String::new(), code: GUEST_NOT_FOUND }
+/// Models: minikube cmd/minikube/cmd/config/profile.go, which reports a missing profile with the exit code 0.
+fn select_profile(hosts: &mut Hosts<'_>, name: &str) -> Done {
+    if hosts.is_deleted() {
+        return Done::reported(format!(
+            "❌  profile \"{name}\" not found\n\
+             💡  if you want to create a profile you can by this command: minikube start -p {name}\n"
+        ));
+    }
+    hosts.note_other_cluster(TOOL, name);
+    hosts.station.clusters.minikube_profile = Some(name.to_owned());
+    select_context(name, format!("✅  minikube profile was successfully set to {name}\n"))
+}
+
+fn select_context(profile: &str, stdout: String) -> Done {
+    let change = ContextChange { name: profile.to_owned(), namespace: None, becomes_current: true };
+    Done::Configures(change, Box::new(Done::printed(stdout)))
 }
 
 /// The first start reports the creation of the cluster, later ones find it.
@@ -138,6 +145,7 @@ fn start(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
     let count = line.value(&["nodes"]).and_then(|count| count.parse::<u8>().ok());
     let is_first = !std::mem::replace(&mut hosts.station.initialised, true);
     let new = is_first || hosts.find_cluster(TOOL, Some(profile)).is_none();
+    let context = plan_context(&mut hosts.station.clusters, profile, line, new);
     // minikube does not change the nodes of a cluster that exists.
     let nodes = count.map(|count| list_nodes(profile, count));
     let plain = list_nodes(profile, 1);
@@ -147,9 +155,20 @@ fn start(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
         hosts.note_ignored("minikube start", line, &["nodes"]);
     }
 
-    let profile = profile.to_owned();
     let plan = creation.and_then(|creation| creation.plan);
-    hosts.create_cluster(plan, Box::new(move |hosts| report_start(hosts, &profile, new)))
+    hosts.create_cluster(plan, Box::new(move |hosts| report_start(hosts, context, new)))
+}
+
+fn plan_context(clusters: &mut Clusters, profile: &str, line: &Line, is_new: bool) -> ContextChange {
+    if is_new || line.has(&["namespace"]) {
+        clusters.minikube_namespace = line.value(&["namespace"]).map(str::to_owned);
+    }
+    ContextChange {
+        name: profile.to_owned(),
+        namespace: Some(clusters.minikube_namespace.as_deref().unwrap_or("default").to_owned()),
+        // A set-up may have chosen a namespace or a user for the lesson.
+        becomes_current: !line.has(&["keep-context"]) && !clusters.has_prepared_cluster(),
+    }
 }
 
 fn delete(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
@@ -175,7 +194,9 @@ fn list_nodes(profile: &str, count: u8) -> WantedNodes {
     WantedNodes { like: "minikube", control_plane: profile.to_owned(), control_planes: 1, is_tainted: false, workers }
 }
 
-fn report_start(hosts: &Hosts<'_>, profile: &str, new: bool) -> Done {
+fn report_start(hosts: &Hosts<'_>, context: ContextChange, new: bool) -> Done {
+    let profile = &context.name;
+    let namespace = context.namespace.as_deref().unwrap_or("default");
     let (runtime, version) = hosts.runtime();
     let (selected, made) = match new {
         true => (
@@ -193,9 +214,9 @@ fn report_start(hosts: &Hosts<'_>, profile: &str, new: bool) -> Done {
          👍  Starting \"{profile}\" primary control-plane node in \"{profile}\" cluster\n🚜  Pulling base image v0.0.50 ...\n\
          {made}\n📦  Preparing Kubernetes {KUBERNETES} on {runtime} {version} ...\n🔎  Verifying Kubernetes components...\n    ▪ Using \
          image {image}\n🌟  Enabled addons: storage-provisioner, default-storageclass\n🏄  Done! kubectl is now configured to use \
-         \"{profile}\" cluster and \"default\" namespace by default\n"
+         \"{profile}\" cluster and \"{namespace}\" namespace by default\n"
     );
-    Done::Started(Rest { stdout, ..Rest::default() })
+    Done::Configures(context, Box::new(Done::Started(Rest { stdout, ..Rest::default() })))
 }
 
 fn status(hosts: &Hosts<'_>, profile: &str) -> Done {
@@ -221,11 +242,10 @@ fn status(hosts: &Hosts<'_>, profile: &str) -> Done {
 }
 
 /// `--format`: a template for the status of one node.
-fn formatted_status(hosts: &Hosts<'_>, profile: &str, format: &str, node: Option<&str>) -> Done {
+fn formatted_status(hosts: &Hosts<'_>, profile: &str, format: &str, node: u32) -> Done {
     let on = !hosts.is_off();
     let state = if on { "Running" } else { "Stopped" };
-    let (node, setup) = (node.and_then(|name| hosts.node_called(name)).unwrap_or(0), hosts.world.setup());
-    let worker = node >= setup.control_planes().max(1);
+    let worker = node >= hosts.world.setup().control_planes().max(1);
     let name = if node == 0 { profile.to_owned() } else { hosts.node_name(node) };
     let (server, config) = match worker {
         true => ("Irrelevant", "Irrelevant"),

@@ -55,6 +55,8 @@ pub(super) enum Done {
     Deletes(LocalCluster, Box<Done>),
     /// A new cluster is started for it first.
     Replaces(Plan, Continuation),
+    /// The kubeconfig is changed for it first. Unlike a call of kubectl, that takes no time.
+    Configures(ContextChange, Box<Done>),
 }
 
 /// What the session does for a call, after the machine has done its part.
@@ -69,6 +71,15 @@ pub(super) enum Next {
     Switch(Power, Continuation),
     Delete(LocalCluster, Box<Done>),
     Replace(Plan, Continuation),
+    Configure(ContextChange, Box<Done>),
+}
+
+/// What a tool does to the context of its cluster.
+pub(super) struct ContextChange {
+    pub name: String,
+    /// Set if the context is written anew.
+    pub namespace: Option<String>,
+    pub becomes_current: bool,
 }
 
 /// The part of a program that reads the cluster after a change.
@@ -199,6 +210,7 @@ impl Hosts<'_> {
             Done::Switches(power, then) => return Next::Switch(power, then),
             Done::Deletes(cluster, done) => return Next::Delete(cluster, done),
             Done::Replaces(plan, then) => return Next::Replace(plan, then),
+            Done::Configures(change, done) => return Next::Configure(change, done),
             Done::Started(rest) => {
                 self.station.starting.push((request, rest));
                 return Next::AwaitApiServer;
