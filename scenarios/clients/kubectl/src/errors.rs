@@ -24,6 +24,8 @@ pub enum KubectlError {
     Undrained(UndrainedNode),
     /// A command, a flag or a part of a file is not simulated. This is kubectl's message.
     NotSimulated(String),
+    /// `wait` or `rollout status` has used up its `--timeout`.
+    TimedOut,
     /// Any other error, such as a refused request.
     Other,
 }
@@ -41,6 +43,8 @@ pub(crate) enum Failure {
     Unbuildable(String),
     /// Like `Message`, for what the real kubectl can do and wavetank cannot.
     NotSimulated(String),
+    /// Like `Message`, for a wait that has used up its `--timeout`.
+    TimedOut(String),
     /// A drain has given up on these nodes, as has been printed.
     Undrained(Vec<UndrainedNode>),
     /// An error that is printed as it is.
@@ -130,6 +134,7 @@ impl Failure {
             Failure::UnknownKind { api_version, kind, .. } => vec![KubectlError::UnknownKind { api_version, kind }],
             Failure::Undrained(nodes) => nodes.into_iter().map(KubectlError::Undrained).collect(),
             Failure::NotSimulated(text) => vec![KubectlError::NotSimulated(text)],
+            Failure::TimedOut(_) => vec![KubectlError::TimedOut],
             _ => vec![KubectlError::Other],
         }
     }
@@ -156,6 +161,7 @@ impl Failure {
             Failure::Status(status) => text(status, "/message").to_string(),
             Failure::Message(text)
             | Failure::Unbuildable(text)
+            | Failure::TimedOut(text)
             | Failure::NotSimulated(text)
             | Failure::Plain(text)
             | Failure::UnknownKind { message: text, .. } => text.clone(),
@@ -186,6 +192,7 @@ impl Failure {
             }
             Failure::Message(_) | Failure::Unbuildable(_) => Failure::Message(text),
             Failure::NotSimulated(_) => Failure::NotSimulated(text),
+            Failure::TimedOut(_) => Failure::TimedOut(text),
             Failure::UnknownKind { api_version, kind, .. } => Failure::UnknownKind { api_version, kind, message: text },
             other => other,
         }

@@ -134,7 +134,7 @@ fn wait_created(session: &mut Session, args: &Args, deadline: i64) -> Step<()> {
         let next = started.saturating_add(INTERVAL);
         if next >= deadline {
             session.sleep(u64::try_from(deadline.saturating_sub(session.now())).unwrap_or(0))?;
-            return Err(Failure::message("timed out waiting for the condition").into());
+            return Err(Failure::TimedOut("timed out waiting for the condition".to_owned()).into());
         }
         session.sleep(u64::try_from(next.saturating_sub(session.now())).unwrap_or(0))?;
     }

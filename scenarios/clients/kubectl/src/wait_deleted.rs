@@ -85,7 +85,7 @@ pub(crate) fn watch_until<C: FnMut(&str, &Value) -> bool>(
             Some(true) => return Ok(()),
             Some(false) => {
                 let (kind, name) = (&info.resource.plural, &info.name);
-                return Err(Failure::message(format!("timed out waiting for the condition on {kind}/{name}")).into());
+                return Err(Failure::TimedOut(format!("timed out waiting for the condition on {kind}/{name}")).into());
             }
             None => {}
         }

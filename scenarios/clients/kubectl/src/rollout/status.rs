@@ -63,7 +63,7 @@ fn open(session: &mut Session, info: &Info) -> Step<usize> {
 }
 
 fn follow(session: &mut Session, args: &Args, mut state: StatusWatch) -> Step<()> {
-    let timed_out = || Failure::message("timed out waiting for the condition");
+    let timed_out = || Failure::TimedOut("timed out waiting for the condition".to_owned());
     loop {
         // With several objects the loop cannot be resumed, because the others are still to be processed.
         let one = args.words.len() == 2 || args.words.iter().all(|word| word.contains('/')) && args.words.len() == 1;

@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+use kubectl::KubectlError;
 use page::{Command, Directive, Page, Place, Shown, Step};
 use simulation::session::workstation::TerminalId;
 use simulation::session::{Nanos, Session};
@@ -14,7 +15,7 @@ use crate::call::Call;
 use crate::drive::{Test, pass_until, poll};
 use crate::errors::Fallible;
 use crate::host::borrow;
-use crate::page::{MAX_EVENTS_AHEAD, Open, PageRun};
+use crate::page::{MAX_EVENTS_AHEAD, Open, PageRun, TIMED_OUT};
 
 /// A command that has come too early fails within this time. [ns]
 const FAILS_WITHIN: Nanos = 3 * SECOND;
@@ -25,6 +26,8 @@ const QUIET: Nanos = 30 * SECOND;
 struct Trial {
     output: String,
     has_failed: bool,
+    /// Whether a wait has used up the time that the lesson gives it.
+    has_timed_out: bool,
     has_changed_object: bool,
 }
 
@@ -48,15 +51,21 @@ pub(super) fn is_followed_at_once(call: &Call<'_>, at: TerminalId, command: &Com
         (Some(_), _) => LONG_LOOK,
     };
 
-    // A reader whose `kubectl logs -f` comes before the container tries again a moment later.
     let early = try_in(session.clone(), at, &text, length);
-    if early.has_failed || early.has_changed_object {
+    if early.has_changed_object {
         return Ok(false);
     }
-    let Some(shown) = shown else { return Ok(true) };
+    let Some(shown) = shown else {
+        // A reader whose `kubectl logs -f` comes before the container tries again a moment later.
+        return Ok(!early.has_failed || early.has_timed_out || next.fails);
+    };
     if shown.commands > 1 {
         // The block has the outputs of other commands too.
         return Ok(page::distance(&format!("{}...\n", early.output), &shown.text) == 0);
+    }
+
+    if early.has_failed && page::distance(&shown.text, &early.output) > 0 {
+        return Ok(false);
     }
 
     let mut settled = session.clone();
@@ -111,7 +120,9 @@ fn try_in(mut copy: Session, like: TerminalId, text: &str, length: Nanos) -> Tri
     let facts = copy.take_facts().remove(&process).unwrap_or_default();
     let printed = copy.take_output().into_iter().filter(|output| output.process == process);
     let code = copy.poll(process).map_or(0, |exit| exit.code);
+    let mut errors = facts.failures.iter().flat_map(|failure| &failure.errors);
     Trial {
+        has_timed_out: code == TIMED_OUT || errors.any(|error| *error == KubectlError::TimedOut),
         output: printed.map(|output| output.text).collect(),
         has_failed: !facts.failures.is_empty() || code != 0 && !is_planned_timeout(text, code),
         has_changed_object: !facts.changes.is_empty(),
