@@ -133,6 +133,12 @@ impl Kubeconfigs {
         Kubeconfigs(Stored { deleted, ..Kubeconfigs::default().0 })
     }
 
+    /// Whether a context exists only because its name is usual for a local cluster.
+    #[doc(hidden)]
+    pub fn is_guessed_context(&self, name: &str) -> bool {
+        self.implies_entry(name) && !self.0.files.values().any(|config| config.contexts.contains_key(name))
+    }
+
     /// Whether a context, a cluster or a user of this name exists without an entry in a file.
     pub(crate) fn implies_entry(&self, name: &str) -> bool {
         is_local(name) && !self.0.deleted.contains(name)

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use kubectl::Kubeconfigs;
 use serde_json::{Map, Value, json};
 use wavetank_engine::assumption::AssumptionKind;
 
@@ -173,12 +174,32 @@ impl Hosts<'_> {
     /// Reports that a command acts on the present cluster although it names another. The name may be a mistake, or the
     /// reader may have that cluster too.
     pub(super) fn note_other_cluster(&mut self, tool: ClusterTool, name: &str) {
-        let named = tool.name_cluster(name);
+        self.note_other_context(&tool.name_cluster(name).name_context());
+    }
+
+    /// The same for a call of kubectl, as with `--context kind-kind` after `kind create cluster --name dev`.
+    pub(super) fn note_guessed_contexts(&mut self, args: &[String], kubeconfigs: &Kubeconfigs) {
+        let mut previous = "";
+        for arg in args.iter().take_while(|arg| *arg != "--") {
+            let context = match previous {
+                "--context" | "use" | "use-context" => Some(arg.as_str()),
+                _ => arg.strip_prefix("--context="),
+            };
+            if let Some(context) = context
+                && kubeconfigs.is_guessed_context(context)
+            {
+                self.note_other_context(context);
+            }
+            previous = arg;
+        }
+    }
+
+    fn note_other_context(&mut self, context: &str) {
         if let Some(own) = &self.station.clusters.created
-            && *own != named
+            && own.name_context() != context
         {
             let assumed = format!("be {}, the last cluster that was created", own.name_context());
-            self.assume(&format!("the cluster {}", named.name_context()), &assumed);
+            self.assume(&format!("the cluster {context}"), &assumed);
         }
     }
 

@@ -296,6 +296,11 @@ impl Session {
                     return self.client_io().reply_to(caller, reply);
                 }
 
+                if matches!(caller, Caller::Program(_)) {
+                    let kubeconfigs = self.kubeconfigs.clone();
+                    self.expect_hosts().note_guessed_contexts(args, &kubeconfigs);
+                }
+
                 let mut words = from_environment(&env, args);
                 words.extend_from_slice(args);
                 // It reads the files of its machine.
