@@ -24,7 +24,7 @@ pub(super) fn list_warnings(run: &PageRun) -> Vec<String> {
         if let Some(code) = find_uncounted_exit(run, number, command, outcome) {
             warnings.push(format!("{place}: the command ends with exit code {code}, without failing the test"));
         }
-        if let Some(error) = find_uncounted_error(run, number, command, outcome)
+        if let Some(error) = find_uncounted_error(command, outcome)
             && !is_shown_below_block(run, number, error)
         {
             warnings.push(format!("{place}: a call of kubectl fails, without failing the test: {error}"));
@@ -55,7 +55,8 @@ fn describe_unapplied_blocks(run: &PageRun) -> Option<String> {
         return None;
     }
     Some(format!(
-        "the YAML of {} was not applied: check the fields of an edit, and give an example the directive `skip`",
+        "the YAML of {} was not applied: for an edit, check its fields and name its file; for an example, use the \
+         directive `skip`",
         places.join(", ")
     ))
 }
@@ -72,18 +73,18 @@ fn find_uncounted_exit(run: &PageRun, number: usize, command: &Command, outcome:
 
 /// An error that kubectl has printed in a pipe, a loop or a job, or beside a program that is not simulated. With `||`,
 /// the author expects it.
-fn find_uncounted_error<'a>(run: &PageRun, number: usize, command: &Command, outcome: &'a Outcome) -> Option<&'a str> {
+fn find_uncounted_error<'a>(command: &Command, outcome: &'a Outcome) -> Option<&'a str> {
     let is_counted = outcome.left_out.is_none() && (outcome.exit != Some(0) || command.shown.is_some());
     if is_counted || outcome.facts.failures.is_empty() || command.fails || command.text.contains("||") {
         return None;
     }
 
-    // A background job prints while later commands run.
-    let last = if command.text.trim_end().ends_with('&') { usize::MAX } else { number };
-    let outputs: String = run.outcomes.range(number..=last).map(|(_, later)| later.output.as_str()).collect();
-    let printed = outcome.facts.remove_notices(&outputs);
-    let mut errors = outcome.facts.failures.iter().filter_map(|failure| failure.message.lines().next());
-    errors.find(|error| printed.contains(error)).map(|error| error.trim_end_matches([':', ' ']))
+    // A lesson silences a job to keep the terminal clear, and not because it expects an error.
+    let is_job = command.text.trim_end().ends_with('&');
+    let printed = outcome.facts.remove_notices(&outcome.output);
+    let messages = outcome.facts.failures.iter().filter_map(|failure| failure.message.lines().next());
+    let mut errors = messages.filter(|message| !outcome.facts.remove_notices(message).is_empty());
+    errors.find(|error| is_job || printed.contains(error)).map(|error| error.trim_end_matches([':', ' ']))
 }
 
 /// Why the output below a command is not compared, unless the author has asked for that.
