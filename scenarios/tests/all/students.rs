@@ -143,6 +143,50 @@ fn a_stored_output_of_a_late_watch_still_passes() {
 }
 
 #[test]
+fn a_wait_that_is_too_short_times_out_also_after_an_update() {
+    let folder = Folder::new("students-short-wait");
+    let lesson = "```console\n$ kubectl run web --image=nginx:1.27\n\
+        $ kubectl wait --for=condition=Ready pod/web --timeout=1s\n```\n";
+    folder.write("lab.md", lesson);
+    folder.run("test lab.md").ends(1);
+    folder.run("test lab.md --update").ends(0);
+    folder.run("test lab.md").ends(0);
+    insta::assert_snapshot!(folder.read("lab.md"));
+}
+
+#[test]
+fn an_excerpt_with_a_name_is_an_edit_of_that_file_in_an_applied_folder() {
+    let folder = Folder::new("students-folder-edits");
+    let write_manifest = |name: &str| format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n");
+    folder.write("dev/colors.yaml", &write_manifest("dev"));
+    folder.write("prod/colors.yaml", &write_manifest("prod"));
+
+    let apply = "```sh\nkubectl apply -f dev/ -f ./prod\n```\n";
+    let mut lesson = apply.to_owned();
+    for (text, block) in [
+        ("Edit `dev/colors.yaml`", "data: {color: blue}\n"),
+        ("Edit `prod/colors.yaml`", "data: {color: green}\n"),
+        ("Replace `prod/colors.yaml`", &write_manifest("prod")),
+        ("Change this", "data: {color: grey}\n"),
+    ] {
+        lesson += &format!("{text}:\n```yaml\n{block}```\n{apply}");
+    }
+    let commands = run(&folder, &lesson);
+    insta::assert_snapshot!(format!("{commands}{}", folder.run("test lab.md").ends(0).stderr));
+}
+
+#[test]
+fn files_of_one_name_in_two_folders_each_get_their_own_block() {
+    let mut lesson = String::new();
+    for name in ["dev", "prod"] {
+        let manifest = format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n");
+        lesson += &format!("Save this as `{name}/colors.yaml`:\n```yaml\n{manifest}```\n");
+    }
+    lesson += "```sh\nkubectl apply -f dev/colors.yaml\nkubectl apply -f dev/colors.yaml -f prod/colors.yaml\n```\n";
+    insta::assert_snapshot!(run(&Folder::new("students-same-name"), &lesson));
+}
+
+#[test]
 fn an_excerpt_between_two_applies_is_an_edit_unless_its_place_is_open() {
     let lesson = r#"
 Save this as `web.yaml`:
@@ -329,6 +373,8 @@ minikube status
 minikube profile list
 kind create cluster --name dev --image kindest/node:v1.36.2
 kind get nodes
+kubectl get nodes --context kind-dev
+kubectl get nodes --context=kind-deb
 KIND_CLUSTER_NAME=dev kind delete cluster
 kind load docker-image shop:1 --name dev
 ```
@@ -413,6 +459,7 @@ spec:
 kubectl apply -f web.yaml
 kubectl apply -f service.yaml
 kubectl wait --for=delete deployment/web --timeout=5s &
+kubectl port-forward service/absent 8080:80 >/dev/null 2>&1 &
 sleep 10
 ```
 ";

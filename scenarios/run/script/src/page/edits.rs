@@ -83,6 +83,26 @@ impl Following {
         self.written.get(path.trim_start_matches("./")).map(|written| written.line)
     }
 
+    /// Whether a name in the page means another file than the one at `path`, as `prod/web.yaml` does for
+    /// `dev/web.yaml`. A folder that no known file has may be from the author's own layout, so it decides nothing.
+    pub(super) fn means_other_file(&self, session: &Session, at: TerminalId, name: &str, path: &str) -> bool {
+        let Some(file) = session.absolute_path(at, path) else { return false };
+        if is_name_of(name, &file) || path.contains('/') && is_name_of(path, name) {
+            return false;
+        }
+        // A page that shows this very path has the reader's layout.
+        let shows_path = |step: &Step| matches!(step, Step::File { names, .. } if names.iter().any(|it| it == path));
+        if path.contains('/') && self.run.page.steps.iter().any(shows_path) {
+            return true;
+        }
+        if !session.has_file(at, path) {
+            return false;
+        }
+        let is_of_project = self.project.iter().any(|known| is_name_of(known, &file));
+        self.first_uses.keys().any(|known| is_name_of(name, known))
+            || is_of_project && self.project.iter().any(|known| is_name_of(name, known))
+    }
+
     /// Replaces a file that a command has written by what the page shows for it since: a text with its name, or the
     /// complete form of a generated manifest.
     pub fn save_replaced(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
@@ -125,7 +145,7 @@ impl Following {
         let of_project = session.absolute_path(at, path).filter(|_| made.is_none() && earlier_use.is_some());
         let is_same_file = |other: &String| match &of_project {
             Some(file) => is_name_of(other, file),
-            None => other.rsplit('/').next() == name,
+            None => other.rsplit('/').next() == name && !self.means_other_file(session, at, other, path),
         };
         let shown = page.steps.iter().filter_map(|step| match step {
             Step::File { line: at, names, example: None, text, named, .. } if since < Some(*at) && *at < line => {

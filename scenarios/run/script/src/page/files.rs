@@ -7,7 +7,7 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
-use super::edits::{can_be_read, opened, written};
+use super::edits::{can_be_read, is_name_of, opened, written};
 use super::manifests::applies;
 
 /// Maximum number of lines between a manifest without a name and the command that uses it.
@@ -26,7 +26,9 @@ impl Following {
         self.written.extend(written(text, line));
         // Pages also quote a file to explain it, so a block is an edit only if the file is then applied.
         let takes_edits = applies(text) || text.contains(" diff ");
-        for path in named(text).into_iter().filter(|path| opened(text) != Some(path.as_str())) {
+        let in_folders = if takes_edits { self.list_shown_in_folders(session, at, text) } else { Vec::new() };
+        for path in named(text).into_iter().chain(in_folders.clone()).filter(|path| opened(text) != Some(path.as_str()))
+        {
             let first_use = session.absolute_path(at, &path).map(|file| *self.first_uses.entry(file).or_insert(line));
             let first_use = first_use.filter(|_| takes_edits);
             if self.save_edited(session, at, &path, line)
@@ -36,7 +38,7 @@ impl Following {
             {
                 continue;
             }
-            let shown = self.shown(&path, line, session).filter(|(_, content)| can_be_read(text, content));
+            let shown = self.shown(&path, line, session, at).filter(|(_, content)| can_be_read(text, content));
             let there = session.has_file(at, &path);
             let older = self.saved.get(&path).is_some_and(|saved| shown.as_ref().is_some_and(|(line, _)| line > saved));
             if there && !older {
@@ -65,6 +67,36 @@ impl Following {
             }
             self.compare_versions(session, at, &path);
         }
+        for path in &in_folders {
+            self.compare_versions(session, at, path);
+        }
+    }
+
+    /// The files of the folders that a command applies, as far as a block names them. A block without a name could mean
+    /// any file of a folder.
+    fn list_shown_in_folders(&self, session: &Session, at: TerminalId, text: &str) -> Vec<String> {
+        let mut shown_names = Vec::new();
+        for step in &self.run.page.steps {
+            if let Step::File { names, example: None, .. } = step {
+                shown_names.extend(names);
+            }
+        }
+
+        let of_command = named(text);
+        let mut found = Vec::new();
+        for folder in list_applied_paths(text) {
+            for name in session.list_folder(at, folder) {
+                let path = format!("{}/{name}", folder.trim_end_matches('/')).trim_start_matches("./").to_owned();
+                if !name.ends_with('/')
+                    && !of_command.contains(&path)
+                    && let Some(file) = session.absolute_path(at, &path)
+                    && shown_names.iter().any(|shown| is_name_of(shown, &file))
+                {
+                    found.push(path);
+                }
+            }
+        }
+        found
     }
 
     /// Lets `cd` find a folder of the project that the page names by its place in a clone of the repository.
@@ -92,7 +124,7 @@ impl Following {
     }
 
     /// The latest text that the page shows for a file, with its line.
-    fn shown(&self, path: &str, before: usize, session: &Session) -> Option<(usize, String)> {
+    fn shown(&self, path: &str, before: usize, session: &Session, at: TerminalId) -> Option<(usize, String)> {
         let base = |path: &str| path.rsplit('/').next().unwrap_or(path).to_owned();
         let files = || {
             self.run.page.steps.iter().rev().filter_map(|step| match step {
@@ -106,9 +138,10 @@ impl Following {
             Some(example) => session.saved_page(&format!("https://k8s.io/examples/{example}")),
             None => Some(text.to_owned()),
         };
+        let wanted = base(path);
+        let is_wanted = |name: &String| base(name) == wanted && !self.means_other_file(session, at, name, path);
         let named = files().find(|(_, names, example, _)| {
-            let wanted = base(path);
-            names.iter().any(|name| base(name) == wanted) || example.is_some_and(|example| base(example) == wanted)
+            names.iter().any(is_wanted) || example.is_some_and(|example| base(example) == wanted)
         });
         if let Some((line, _, example, text)) = named {
             return Some((line, content(example, text)?));
@@ -134,6 +167,14 @@ impl Following {
         let below = || path.split_once('/').and_then(|(_, rest)| self.project.iter().find(|it| *it == rest));
         whole.or_else(below).cloned()
     }
+}
+
+/// The values of `-f` and `-k`.
+fn list_applied_paths(text: &str) -> Vec<&str> {
+    let words = text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '=' | ';' | '\\'));
+    let words = Vec::from_iter(words.filter(|word| !word.is_empty()));
+    let pairs = words.windows(2).filter(|pair| matches!(pair[0], "-f" | "--filename" | "-k" | "--kustomize"));
+    pairs.map(|pair| pair[1]).collect()
 }
 
 /// Words of a command that look like the names of files it reads.
