@@ -93,7 +93,8 @@ pack_wheel() {
 
 use_python_tools
 program=${WAVETANK:-$(scenarios/packaging/program.sh)}
-browser=${BROWSER_FILES:-$(scenarios/web/browser/build.sh)}
+# These files contain no date, but another value of the variable would make cargo compile most crates again.
+browser=${BROWSER_FILES:-$(env -u SOURCE_DATE_EPOCH scenarios/web/browser/build.sh)}
 echo "the program has $(wc -c < "$program") bytes" >&2
 
 collect_files
