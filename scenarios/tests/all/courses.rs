@@ -168,7 +168,7 @@ fn errors_in_pipes_and_commands_in_prose_are_listed() {
 fn the_page_is_blamed_only_on_evidence() {
     let commands = "kubectl get deploy typo\n\
         kubectl run db --image=postgres:16\n\
-        kubectl wait --for=condition=Ready pod/db --timeout=1s && sleep 9 && kubectl exec db -- ls\n\
+        kubectl wait --for=condition=Ready pod/db --timeout=9s && sleep 9 && kubectl exec db -- ls\n\
         helm install shop ./chart\n\
         kubectl get deploy shop\n\
         kubectl get deploy other\n\

@@ -74,13 +74,13 @@ fn find_uncounted_exit(run: &PageRun, number: usize, command: &Command, outcome:
 /// An error that kubectl has printed in a pipe, a loop or a job, or beside a program that is not simulated. With `||`,
 /// the author expects it.
 fn find_uncounted_error<'a>(command: &Command, outcome: &'a Outcome) -> Option<&'a str> {
-    let is_counted = outcome.left_out.is_none() && (outcome.exit != Some(0) || command.shown.is_some());
+    let is_job = command.text.trim_end().ends_with('&');
+    let is_counted = outcome.left_out.is_none() && (outcome.exit != Some(0) || command.shown.is_some() && !is_job);
     if is_counted || outcome.facts.failures.is_empty() || command.fails || command.text.contains("||") {
         return None;
     }
 
     // A lesson silences a job to keep the terminal clear, and not because it expects an error.
-    let is_job = command.text.trim_end().ends_with('&');
     let printed = outcome.facts.remove_notices(&outcome.output);
     let messages = outcome.facts.failures.iter().filter_map(|failure| failure.message.lines().next());
     let mut errors = messages.filter(|message| !outcome.facts.remove_notices(message).is_empty());

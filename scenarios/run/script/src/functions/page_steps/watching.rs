@@ -57,7 +57,7 @@ pub(super) fn is_followed_at_once(call: &Call<'_>, at: TerminalId, command: &Com
     }
     let Some(shown) = shown else {
         // A reader whose `kubectl logs -f` comes before the container tries again a moment later.
-        return Ok(!early.has_failed || early.has_timed_out || next.fails);
+        return Ok(!early.has_failed || early.has_timed_out);
     };
     if shown.commands > 1 {
         // The block has the outputs of other commands too.
