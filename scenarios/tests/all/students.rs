@@ -171,6 +171,8 @@ fn an_excerpt_with_a_name_is_an_edit_of_that_file_in_an_applied_folder() {
     ] {
         lesson += &format!("{text}:\n```yaml\n{block}```\n{apply}");
     }
+    lesson += &format!("<!-- wavetank: file: dev/new.yaml -->\n```yaml\n{}```\n{apply}", write_manifest("new"));
+    lesson += &format!("```sh\nrm dev/new.yaml\n```\n{apply}");
     let commands = run(&folder, &lesson);
     insta::assert_snapshot!(format!("{commands}{}", folder.run("test lab.md").ends(0).stderr));
 }
@@ -459,8 +461,11 @@ spec:
 kubectl apply -f web.yaml
 kubectl apply -f service.yaml
 kubectl wait --for=delete deployment/web --timeout=5s &
-kubectl port-forward service/absent 8080:80 >/dev/null 2>&1 &
 sleep 10
+```
+```console
+$ kubectl port-forward service/absent 8080:80 >/dev/null 2>&1 &
+...
 ```
 ";
     insta::assert_snapshot!(run_test("students-late-warnings", lesson, 0));

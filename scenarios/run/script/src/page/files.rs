@@ -7,7 +7,7 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
-use super::edits::{can_be_read, is_name_of, opened, written};
+use super::edits::{can_be_read, opened, written};
 use super::manifests::applies;
 
 /// Maximum number of lines between a manifest without a name and the command that uses it.
@@ -26,9 +26,11 @@ impl Following {
         self.written.extend(written(text, line));
         // Pages also quote a file to explain it, so a block is an edit only if the file is then applied.
         let takes_edits = applies(text) || text.contains(" diff ");
-        let in_folders = if takes_edits { self.list_shown_in_folders(session, at, text) } else { Vec::new() };
-        for path in named(text).into_iter().chain(in_folders.clone()).filter(|path| opened(text) != Some(path.as_str()))
-        {
+        let mut paths = named(text);
+        let mut in_folders = if takes_edits { self.visit_folders(session, at, text, line) } else { Vec::new() };
+        in_folders.retain(|path| !paths.contains(path));
+        paths.extend_from_slice(&in_folders);
+        for path in paths.into_iter().filter(|path| opened(text) != Some(path.as_str())) {
             let first_use = session.absolute_path(at, &path).map(|file| *self.first_uses.entry(file).or_insert(line));
             let first_use = first_use.filter(|_| takes_edits);
             if self.save_edited(session, at, &path, line)
@@ -70,33 +72,6 @@ impl Following {
         for path in &in_folders {
             self.compare_versions(session, at, path);
         }
-    }
-
-    /// The files of the folders that a command applies, as far as a block names them. A block without a name could mean
-    /// any file of a folder.
-    fn list_shown_in_folders(&self, session: &Session, at: TerminalId, text: &str) -> Vec<String> {
-        let mut shown_names = Vec::new();
-        for step in &self.run.page.steps {
-            if let Step::File { names, example: None, .. } = step {
-                shown_names.extend(names);
-            }
-        }
-
-        let of_command = named(text);
-        let mut found = Vec::new();
-        for folder in list_applied_paths(text) {
-            for name in session.list_folder(at, folder) {
-                let path = format!("{}/{name}", folder.trim_end_matches('/')).trim_start_matches("./").to_owned();
-                if !name.ends_with('/')
-                    && !of_command.contains(&path)
-                    && let Some(file) = session.absolute_path(at, &path)
-                    && shown_names.iter().any(|shown| is_name_of(shown, &file))
-                {
-                    found.push(path);
-                }
-            }
-        }
-        found
     }
 
     /// Lets `cd` find a folder of the project that the page names by its place in a clone of the repository.
@@ -167,14 +142,6 @@ impl Following {
         let below = || path.split_once('/').and_then(|(_, rest)| self.project.iter().find(|it| *it == rest));
         whole.or_else(below).cloned()
     }
-}
-
-/// The values of `-f` and `-k`.
-fn list_applied_paths(text: &str) -> Vec<&str> {
-    let words = text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '=' | ';' | '\\'));
-    let words = Vec::from_iter(words.filter(|word| !word.is_empty()));
-    let pairs = words.windows(2).filter(|pair| matches!(pair[0], "-f" | "--filename" | "-k" | "--kustomize"));
-    pairs.map(|pair| pair[1]).collect()
 }
 
 /// Words of a command that look like the names of files it reads.

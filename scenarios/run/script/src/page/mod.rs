@@ -10,7 +10,7 @@
 //! * `compared` – the outputs that the page shows, beside those of the run.
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
-//! * `excerpts` – where a part of a manifest belongs.
+//! * `excerpts` – where a part of a manifest belongs; `folders` – the files of a folder that a command applies.
 //! * `versions` – blocks that show a file which is there already.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
 //! * `manifests` – those that the page shows and leaves to the reader to apply.
@@ -32,6 +32,7 @@ mod edits;
 mod excerpts;
 mod files;
 pub(crate) mod folder_name;
+mod folders;
 mod forks;
 mod highlights;
 mod left_out;
