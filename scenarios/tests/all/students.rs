@@ -167,6 +167,7 @@ fn an_excerpt_with_a_name_is_an_edit_of_that_file_in_an_applied_folder() {
         ("Edit `dev/colors.yaml`", "data: {color: blue}\n"),
         ("Edit `prod/colors.yaml`", "data: {color: green}\n"),
         ("Replace `prod/colors.yaml`", &write_manifest("prod")),
+        ("```sh\nvi dev/colors.yaml\n```\nWrite", "data: {color: pink}\n"),
         ("Change this", "data: {color: grey}\n"),
     ] {
         lesson += &format!("{text}:\n```yaml\n{block}```\n{apply}");

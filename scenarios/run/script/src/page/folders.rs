@@ -8,8 +8,8 @@ use super::Following;
 use super::edits::is_name_of;
 
 impl Following {
-    /// Notes that the command in `line` uses the files of its folders, and returns those that a block above it names. A
-    /// block without a name could mean any file of a folder.
+    /// Notes that the command in `line` uses the files of its folders, and returns those that an editor or a block
+    /// above it names. A block without a name could mean any file of a folder.
     pub(super) fn visit_folders(&mut self, session: &Session, at: TerminalId, text: &str, line: usize) -> Vec<String> {
         let page = self.run.page.clone();
         let mut shown_names = Vec::new();
@@ -27,7 +27,7 @@ impl Following {
             for name in session.list_folder(at, folder).iter().filter(|name| !name.ends_with('/')) {
                 let path = join_path(folder, name);
                 let Some(file) = session.absolute_path(at, &path) else { continue };
-                if shown_names.iter().any(|shown| is_name_of(shown, &file)) {
+                if self.edited.contains_key(&path) || shown_names.iter().any(|shown| is_name_of(shown, &file)) {
                     found.push(path);
                 }
                 self.first_uses.entry(file).or_insert(line);
