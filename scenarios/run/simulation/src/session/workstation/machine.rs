@@ -142,7 +142,9 @@ pub(super) fn at_home(path: &str) -> String {
 /// A path as seen from a directory.
 pub(super) fn absolute(cwd: &str, path: &str) -> String {
     let path = at_home(path);
-    if path.starts_with('/') { path } else { format!("{cwd}/{}", path.trim_start_matches("./")) }
+    let path = if path.starts_with('/') { path } else { format!("{cwd}/{}", path.trim_start_matches("./")) };
+    // The tree of files would take `..` for the name of a new folder.
+    if path.split('/').any(|part| matches!(part, "." | "..")) { kubectl::clean_path(&path) } else { path }
 }
 
 /// [s since 1970]
