@@ -193,10 +193,10 @@ fn lasts(words: &[String], depth: usize) -> bool {
         name if is_shell(name) => script_lasts(words, depth + 1),
         "kubectl" | "k" => {
             let own = arguments.iter().take_while(|word| *word != "--").count();
-            let follows = ["-w", "--watch", "--watch=true", "--watch-only", "-f", "--follow", "--follow=true"];
-            let follows = arguments[..own].iter().any(|word| follows.contains(&word.as_str()));
+            let has_flag = |flags: &[&str]| arguments[..own].iter().any(|word| flags.contains(&word.as_str()));
             verbs(words).any(|verb| match verb {
-                "get" | "events" | "logs" => follows,
+                "get" | "events" => has_flag(&["-w", "--watch", "--watch=true", "--watch-only"]),
+                "logs" => has_flag(&["-f", "--follow", "--follow=true"]),
                 "port-forward" | "proxy" => true,
                 "exec" | "debug" => arguments.get(own + 1..).is_some_and(|inside| lasts(inside, depth + 1)),
                 _ => false,
@@ -228,6 +228,7 @@ mod tests {
         for text in [
             "kubectl exec web -- ping -c 2 db",
             "kubectl exec web -- grep -w get -f x",
+            "kubectl get -f web.yaml",
             "timeout 5 tail -f x",
             "tail -f x | cat & sleep 1",
             "echo 'watch it'",
