@@ -3,6 +3,8 @@
 //! Each line has the virtual time at which it was printed; a stamp that would repeat the one above is left out. Prose
 //! starts at the left margin. Text is only appended, so it can be shown during the run.
 
+use std::collections::BTreeMap;
+
 use crate::duration::Nanos;
 
 /// The type of a line.
@@ -46,6 +48,8 @@ pub struct Transcript {
     after_prose: bool,
     /// Where the entries begin in `text`, and the length of their stamps.
     parts: Vec<Part>,
+    /// By the number of the entry.
+    meanings: BTreeMap<usize, Meaning>,
     /// The line of the page whose step is being carried out; 0 if none is.
     line: usize,
 }
@@ -65,6 +69,25 @@ pub struct Entry {
     pub at: Nanos,
     pub kind: Kind,
     pub text: String,
+}
+
+/// What the simulator says in an entry of its own. A command may print the same words, so lessons read this instead.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+#[doc(hidden)]
+pub enum Meaning {
+    /// A command has failed unexpectedly. `is_job`: other commands may have been typed since it began.
+    Failure {
+        code: i32,
+        file: String,
+        line: usize,
+        is_job: bool,
+    },
+    /// A way in which the run may differ from a reader's, such as an assumption.
+    Caveat(String),
+    Remark(String),
+    /// A chart was drawn: its path in the folder of the run.
+    Chart(String),
 }
 
 impl Transcript {
@@ -95,6 +118,18 @@ impl Transcript {
     /// The [entries](Self::entries), each with the line that was [set](Self::set_line) for it.
     pub fn entries_with_lines(&self) -> impl Iterator<Item = (usize, Entry)> {
         self.parts.iter().map(|part| part.line).zip(self.entries())
+    }
+
+    #[doc(hidden)]
+    pub fn explain_last_entry(&mut self, meaning: Meaning) {
+        let last = self.parts.len().checked_sub(1).expect("an entry comes before its meaning");
+        self.meanings.insert(last, meaning);
+    }
+
+    /// `number` counts the [entries](Self::entries) from 0.
+    #[doc(hidden)]
+    pub fn find_meaning(&self, number: usize) -> Option<&Meaning> {
+        self.meanings.get(&number)
     }
 
     /// Appends `text` and returns its lines with their stamps.

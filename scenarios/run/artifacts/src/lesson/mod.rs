@@ -5,12 +5,14 @@
 //!
 //! * `of_page`, `of_transcript` – the two sources; `expected` – what a page expects of a command, beside what happened;
 //!   `exercises` – their markup; `spans` – the times of sections that ran out of order.
+//! * `stored_transcript` – the `transcript.txt` of a run folder.
 
 mod exercises;
 mod expected;
 mod of_page;
 mod of_transcript;
 mod spans;
+mod stored_transcript;
 #[cfg(test)]
 mod tests;
 
@@ -24,6 +26,7 @@ use script::page::UnplacedExcerpt;
 use script::page::causes::Cause;
 use serde::{Deserialize, Serialize};
 use simulation::session::workstation::CommandFacts;
+use simulation::transcript::Meaning;
 use wavetank_reports::canvas;
 
 use crate::format::LESSON;
@@ -245,7 +248,8 @@ impl Lesson {
     pub fn of(run: &Run, name: &str, file: &str) -> Lesson {
         Lesson::of_page(run, name, file).unwrap_or_else(|| {
             let chart = |path: &str| run.charts.iter().rev().find(|chart| path.ends_with(&format!("/{}", chart.file)));
-            let parts = of_transcript::parts(run.transcript.text(), name, &|path| Some(chart(path)?.text.clone()));
+            let items = of_transcript::list_items(&run.transcript);
+            let parts = of_transcript::parts(items, name, &|path| Some(chart(path)?.text.clone()));
             Lesson::with_parts(run, name, parts)
         })
     }
@@ -328,9 +332,10 @@ impl Lesson {
             return Ok(lesson);
         }
         let text = run.file("transcript.txt").ok_or_else(|| LessonError::NoTranscript(run.folder().to_owned()))?;
-        let parts = of_transcript::parts(&text, &run.name(), &|path| canvas::description(&run.file(path)?));
+        let (items, assumed) = stored_transcript::read(&text);
+        let parts = of_transcript::parts(items, &run.name(), &|path| canvas::description(&run.file(path)?));
         let lesson = Lesson { name: run.name(), parts, end: run.header().end.unwrap_or_default(), ..Lesson::default() };
-        Ok(Lesson { assumed: of_transcript::assumed(&text), ..lesson })
+        Ok(Lesson { assumed, ..lesson })
     }
 
     pub(crate) fn json(&self) -> serde_json::Result<Vec<u8>> {
@@ -358,15 +363,6 @@ impl Part {
     }
 }
 
-/// How the simulator's lines in a transcript begin; and, behind that, those that are no assumptions.
-const SIMULATOR: &str = "wavetank: ";
-const FAILED: &str = "the command failed with exit code ";
-const REMARKS: [&str; 3] = ["there is no namespace ", "the action planned for ", "/"];
-
-fn is_assumption(said: &str) -> bool {
-    !said.starts_with(FAILED) && !REMARKS.iter().any(|beginning| said.starts_with(beginning))
-}
-
 /// An assumption without the place at its start and the advice at its end, which are for the author.
 fn without_advice(line: &str) -> &str {
     let line = ["; to change that: ", "; --json lists all"]
@@ -379,19 +375,19 @@ fn without_advice(line: &str) -> &str {
 }
 
 impl Command {
-    /// Takes a line of the simulator, without its `wavetank: `.
-    fn take_notice(&mut self, said: &str) {
-        if let Some(rest) = said.strip_prefix(FAILED) {
-            self.ending = Ending::Failed(rest.split(' ').next().and_then(|code| code.parse().ok()).unwrap_or(1));
-            let place = rest.split_once('(').and_then(|(_, place)| place.strip_suffix(')'));
-            if let Some(place) = place.filter(|_| self.place.is_empty()) {
-                self.line = place.rsplit(':').next().and_then(|line| line.parse().ok()).unwrap_or(0);
-                place.clone_into(&mut self.place);
+    /// Takes what the simulator has said about the command.
+    fn take_notice(&mut self, said: &Meaning) {
+        match said {
+            Meaning::Failure { code, file, line, .. } => {
+                self.ending = Ending::Failed(*code);
+                if self.place.is_empty() {
+                    self.line = *line;
+                    self.place = format!("{file}:{line}");
+                }
             }
-        } else if is_assumption(said) {
-            self.assumed.push(without_advice(said).to_owned());
-        } else {
-            self.remarks.push(said.to_owned());
+            Meaning::Caveat(text) => self.assumed.push(without_advice(text).to_owned()),
+            Meaning::Remark(text) => self.remarks.push(text.clone()),
+            _ => {}
         }
     }
 }

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use page::expectation;
 use page::{CodeBlock, Comparison, Omission, Page, Step, Untyped};
 use script::{PageRun, Run, SAVED};
-use simulation::transcript::Kind;
+use simulation::transcript::{Kind, Meaning};
 
-use super::{Command, Ending, Entry, Part, SIMULATOR, Terminal, Verdict, expected, is_assumption, without_advice};
+use super::{Command, Ending, Entry, Part, Terminal, Verdict, expected, without_advice};
 
 /// The lines of prose below a block in which an expectation about it may stand.
 const NEAR: usize = 6;
@@ -29,7 +29,7 @@ struct Building<'a> {
     /// When the step in a line began. [ns]
     times: BTreeMap<usize, u64>,
     /// What the simulator said during it.
-    said: BTreeMap<usize, Vec<String>>,
+    said: BTreeMap<usize, Vec<Meaning>>,
     end: u64,
     before: BTreeMap<usize, Before>,
 }
@@ -49,22 +49,28 @@ pub(super) fn parts(run: &Run, page: &PageRun, file: &str) -> Vec<Part> {
         end: run.session.as_ref().map_or(0, |session| session.now()),
         before: BTreeMap::new(),
     };
-    for (line, entry) in run.transcript.entries_with_lines().filter(|(line, _)| *line > 0) {
-        match (entry.kind, entry.text.split_once(SIMULATOR)) {
-            (Kind::Command | Kind::Mark, _) => drop(building.times.entry(line).or_insert(entry.at)),
-            (Kind::Simulator, Some((_, said))) => building.said.entry(line).or_default().push(said.to_owned()),
-            _ => {}
+    for (number, (line, entry)) in run.transcript.entries_with_lines().enumerate() {
+        if line == 0 {
+            continue;
+        }
+        if matches!(entry.kind, Kind::Command | Kind::Mark) {
+            building.times.entry(line).or_insert(entry.at);
+        }
+        if let Some(meaning) = run.transcript.find_meaning(number) {
+            building.said.entry(line).or_default().push(meaning.clone());
         }
     }
     // The transcript has only the first few assumptions of a type.
     for (line, text) in run.notices.assumptions.all().iter().filter_map(|one| Some((one.line()?, one.text()))) {
-        let said = building.said.entry(line).or_default();
-        said.extend((!said.contains(&text)).then_some(text));
+        building.said.entry(line).or_default().push(Meaning::Caveat(text));
     }
     // A placeholder may be in every command; readers need to hear of it once.
     let mut seen = BTreeSet::new();
     for said in building.said.values_mut() {
-        said.retain(|text| !is_assumption(text) || seen.insert(without_advice(text).to_owned()));
+        said.retain(|meaning| match meaning {
+            Meaning::Caveat(text) => seen.insert(without_advice(text).to_owned()),
+            _ => true,
+        });
     }
     let commands: Vec<Numbered<'_>> = page.page.commands().enumerate().collect();
     let places: Vec<(Option<usize>, Numbered<'_>)> =

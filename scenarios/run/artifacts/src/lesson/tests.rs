@@ -150,3 +150,35 @@ fn each_failed_command_of_a_script_has_its_own_line() {
     );
     assert_eq!(lesson.commands().last().unwrap().text, "kubectl get pod 'a\nb'");
 }
+
+#[test]
+fn what_a_command_of_a_script_prints_stays_its_output() {
+    for printed in ["wavetank: the command failed with exit code 3 (a.rhai:1)", "✗ no", "chart files/a.svg", "$ ls"] {
+        let lesson = lesson("a.rhai", &format!("cluster(#{{ nodes: 1 }}); shell(\"sleep 1; echo '{printed}'\");"));
+        let results = Vec::from_iter(lesson.commands().map(|command| (command.output.as_str(), &command.ending)));
+        assert_eq!(results, [(printed, &Ending::Done)]);
+    }
+}
+
+#[test]
+fn a_stored_transcript_gives_the_parts_of_its_run() {
+    let text = r#"cluster(#{ nodes: 2 });
+        note("One."); note("Two.");
+        mark("start");
+        shell("k3d cluster create dev");
+        kubectl("run shop --image=example.com/shop:1");
+        wait("pod/shop", "Ready");
+        kubectl("get pod absent");
+        kubectl("get pods -n absent");
+        crash("node/worker-1");
+        print("down");
+        expect(true, "it holds");"#;
+    let script = Script { name: "a.rhai".into(), folder: ".".into(), text: text.into() };
+    let run = script::run(&script, &Options::default(), Box::new(Unwatched));
+    let lesson = Lesson::of(&run, "a", "a.rhai");
+    assert_eq!(lesson.error, None);
+
+    let (items, assumed) = stored_transcript::read(run.transcript.text());
+    assert_eq!(of_transcript::parts(items, "a", &|_| None), lesson.parts);
+    assert_eq!(assumed, lesson.assumed);
+}

@@ -3,7 +3,6 @@
 use api::Asked;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use rhai::Dynamic;
-use simulation::transcript::Kind;
 use wavetank_engine::protocol::webhook::Posted;
 
 use super::{Call, Function, Group, Receiver};
@@ -110,7 +109,7 @@ fn request(call: &Call<'_>) -> Fallible<Dynamic> {
             let why = status["message"].as_str().unwrap_or_default();
             let mut host = borrow(call.host);
             host.session()?;
-            host.say(Kind::Simulator, &format!("wavetank: request {id} is refused: {why}"))?;
+            host.say_caveat(&format!("request {id} is refused: {why}"))?;
             return Ok(Dynamic::UNIT);
         }
     };

@@ -228,7 +228,7 @@ pub(crate) fn explain_refused(call: &Call<'_>, command: &str, errors: &str) -> F
         .map(|(path, why, missed)| (LeftOut::RefusedFile { path: path.to_string(), why: why.to_string() }, missed))
         .collect();
     for (reason, _) in &used {
-        host.say(Kind::Simulator, &format!("wavetank: {reason}"))?;
+        host.say_caveat(&reason.to_string())?;
     }
     Ok(used.into_iter().find_map(|(reason, missed)| missed.then_some(reason)))
 }

@@ -6,7 +6,6 @@ use simulation::duration;
 use simulation::session::Session;
 use simulation::session::effects::{self, Judged, Record, Request};
 use simulation::target::Selection;
-use simulation::transcript::Kind;
 
 use super::{Host, Plan};
 use crate::effects::{NoEffect, list_intended_lines};
@@ -76,7 +75,7 @@ impl Host {
     pub(super) fn report_refusals(&mut self) -> Fallible<()> {
         let Some(session) = &mut self.session else { return Ok(()) };
         for refusal in std::mem::take(&mut Record::of(session).refusals) {
-            self.say(Kind::Simulator, &format!("wavetank: {refusal}"))?;
+            self.say_caveat(&refusal)?;
         }
         Ok(())
     }
@@ -152,7 +151,7 @@ impl Host {
         }
         for text in skipped.iter().take(SHOWN) {
             // This fails if the transcript is full; the warnings have it as well.
-            let _ = self.say(Kind::Simulator, &format!("wavetank: {text}"));
+            let _ = self.say_remark("", text);
         }
         self.noticing.notices.skipped = skipped;
 

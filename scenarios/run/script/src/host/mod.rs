@@ -240,6 +240,13 @@ impl Aside {
     }
 }
 
+/// Binary output, such as etcd's values, must not make the transcript binary.
+fn hide_controls(text: &str) -> String {
+    let text = text.replace("\r\n", "\n");
+    let is_control = |c: char| c.is_control() && c != '\n' && c != '\t';
+    if text.contains(is_control) { text.replace(is_control, ".") } else { text }
+}
+
 impl Host {
     pub fn new(files: UserFiles, options: Options, watcher: Box<dyn Watcher>) -> Self {
         Host {
@@ -373,11 +380,7 @@ impl Host {
         if self.transcript.text().len().saturating_add(text.len()) > self.options.limits.output {
             return Err(self.too_much_output().fatal());
         }
-        // Binary output, such as etcd's values, must not make the transcript binary.
-        let text = &text.replace("\r\n", "\n");
-        let control = |c: char| c.is_control() && c != '\n' && c != '\t';
-        let plain = text.contains(control).then(|| text.replace(control, "."));
-        for line in self.transcript.push(at, kind, plain.as_deref().unwrap_or(text)) {
+        for line in self.transcript.push(at, kind, &hide_controls(text)) {
             self.watcher.line(&line);
         }
         Ok(())
@@ -439,6 +442,9 @@ impl Host {
             self.typed.printed(chunk.process, &lines);
             for line in lines.lines() {
                 self.say_at(chunk.at, Kind::Output, &format!("{prefix}{line}"))?;
+                if prefix.is_empty() {
+                    self.explain_printed_notice(chunk.process, line);
+                }
             }
         }
         self.report_refusals()?;

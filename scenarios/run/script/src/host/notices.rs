@@ -2,10 +2,10 @@
 
 use simulation::assumptions::{Added, Assumption};
 use simulation::session::{Exit, ProcessId, Session};
-use simulation::transcript::Kind as Line;
+use simulation::transcript::{Kind as Line, Meaning};
 use wavetank_engine::objects::Kind;
 
-use super::Host;
+use super::{Host, hide_controls};
 use crate::closures::Program;
 use crate::errors::{Fallible, Place, Problem};
 use crate::imports::lock;
@@ -14,6 +14,43 @@ use crate::notices::{FailedCommand, SAVED, failed};
 use crate::page::LeftOut;
 
 impl Host {
+    /// Says how the run may differ from what a reader gets.
+    pub fn say_caveat(&mut self, text: &str) -> Fallible<()> {
+        self.say_with_meaning(Line::Simulator, &format!("wavetank: {text}"), Meaning::Caveat(hide_controls(text)))
+    }
+
+    /// `prefix` is the number of a job, or empty.
+    pub fn say_remark(&mut self, prefix: &str, text: &str) -> Fallible<()> {
+        self.say_with_meaning(
+            Line::Simulator,
+            &format!("{prefix}wavetank: {text}"),
+            Meaning::Remark(hide_controls(text)),
+        )
+    }
+
+    pub fn announce_chart(&mut self, name: &str) -> Fallible<()> {
+        let path = format!("{SAVED}/{name}");
+        self.say_with_meaning(Line::Output, &format!("chart {path}"), Meaning::Chart(path))
+    }
+
+    /// Marks the last line of a script's transcript if a program has reported it as a notice. A page keeps the notices
+    /// with the outcome of their command.
+    pub(super) fn explain_printed_notice(&mut self, process: ProcessId, line: &str) {
+        let notices = self.processes.get(&process).map_or(&[][..], |known| &known.facts.notices);
+        if self.page.is_none()
+            && notices.iter().any(|notice| notice.text.trim_end() == line)
+            && let Some(text) = line.strip_prefix("wavetank: ")
+        {
+            self.transcript.explain_last_entry(Meaning::Caveat(hide_controls(text)));
+        }
+    }
+
+    fn say_with_meaning(&mut self, kind: Line, text: &str, meaning: Meaning) -> Fallible<()> {
+        self.say(kind, text)?;
+        self.transcript.explain_last_entry(meaning);
+        Ok(())
+    }
+
     /// Adds the notices about a process that has ended.
     pub fn process_ended(&mut self, process: ProcessId, exit: &Exit) -> Fallible<()> {
         let Some(known) = self.processes.get_mut(&process) else { return Ok(()) };
@@ -25,8 +62,7 @@ impl Host {
 
         let saved = self.session.as_mut().map(|session| session.take_saved_elsewhere(process)).unwrap_or_default();
         for path in saved {
-            let text = format!("{prefix}wavetank: {path} is written to {SAVED}{path} in the folder of the run's files");
-            self.say(Line::Simulator, &text)?;
+            self.say_remark(&prefix, &format!("{path} is written to {SAVED}{path} in the folder of the run's files"))?;
         }
         if let Some(namespace) = failed::empty_namespace(&exit.stderr) {
             self.check_namespace(namespace, &self.in_source(place.clone()))?;
@@ -43,7 +79,9 @@ impl Host {
         let (Exit { code, stderr, .. }, place) = (exit, self.in_source(place));
         let text =
             format!("{prefix}wavetank: the command failed with exit code {code} ({}:{})", place.file, place.line);
-        self.say(Line::Simulator, &text)?;
+        let failure =
+            Meaning::Failure { code: *code, file: place.file.clone(), line: place.line, is_job: !prefix.is_empty() };
+        self.say_with_meaning(Line::Simulator, &text, failure)?;
         let (code, message, at) = (*code, failed::message(stderr), self.now());
         let all = &mut self.noticing.notices.failed;
         match all.iter_mut().find(|known| known.place == place && known.code == code && known.message == message) {
@@ -95,7 +133,7 @@ impl Host {
         if was_there || self.session.as_ref().is_none_or(exists) || known.contains(&text) {
             return Ok(());
         }
-        self.say(Line::Simulator, &format!("wavetank: there is no namespace {namespace}"))?;
+        self.say_remark("", &format!("there is no namespace {namespace}"))?;
         self.noticing.notices.missing_namespaces.push(text);
         if self.page.is_none() {
             self.effects.warn(place.clone(), Problem::new(format!("there is no namespace `{namespace}`")));
@@ -152,7 +190,7 @@ impl Host {
         let notices = &mut self.noticing.notices;
         let added = notices.assumptions.add(assumption);
         ignored.filter(|_| added != Added::Known).into_iter().for_each(|part| notices.add_ignored(part));
-        if added == Added::Shown { self.say(Line::Simulator, &format!("wavetank: {text}")) } else { Ok(()) }
+        if added == Added::Shown { self.say_caveat(&text) } else { Ok(()) }
     }
 
     /// Adds those that show only at the script's end, and the number of those that have no line.
@@ -163,7 +201,7 @@ impl Host {
         let _ = self.report_assumptions();
         let _ = self.report_stale_recordings();
         for line in self.noticing.notices.assumptions.counted().collect::<Vec<_>>() {
-            let _ = self.say(Line::Simulator, &format!("wavetank: {line}"));
+            let _ = self.say_caveat(&line);
         }
     }
 }

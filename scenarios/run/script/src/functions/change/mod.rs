@@ -7,7 +7,6 @@ use rhai::Dynamic;
 use serde_json::{Value, json};
 use simulation::findings::change::Objection;
 use simulation::session::{Exit, Nanos, ProcessId, Session};
-use simulation::transcript::Kind;
 
 use super::effects::warn_of_refusal;
 use super::{Call, Function, Group, Receiver};
@@ -71,7 +70,7 @@ fn apply_change(call: &Call<'_>) -> Fallible<Dynamic> {
     let now = host.now();
     host.outline.action_ended(action, now);
     for problem in &problems {
-        host.say(Kind::Simulator, &format!("wavetank: {problem}"))?;
+        host.say_caveat(&problem)?;
     }
     let secrets = change.provided.iter().filter(|object| object["kind"] == "Secret");
     let secrets = Vec::from_iter(secrets.map(|secret| ::change::manifest::subject(secret).to_string()));

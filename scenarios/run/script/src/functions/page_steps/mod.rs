@@ -266,7 +266,7 @@ fn report_unplaced_excerpts(call: &Call<'_>) -> Fallible<Vec<UnplacedExcerpt>> {
     for excerpt in &unplaced {
         let text = format!("{}: {}", with(call, |following| following.place(excerpt.line))?, excerpt.describe());
         let mut host = borrow(call.host);
-        host.say(Kind::Simulator, &format!("wavetank: {text}"))?;
+        host.say_caveat(&text)?;
         host.warnings.push(text);
     }
     Ok(unplaced)

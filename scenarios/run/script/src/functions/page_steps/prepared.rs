@@ -5,7 +5,6 @@ use page::{Command, Directive};
 use simulation::assumptions::LessonAssumption;
 use simulation::session::workstation::TerminalId;
 use simulation::session::{Exit, Nanos, ProcessId};
-use simulation::transcript::Kind;
 
 use super::facts::{explain_missing_program, read_facts};
 use super::lasting::line_lasts;
@@ -137,7 +136,7 @@ fn run(call: &Call<'_>, at: TerminalId, how: &str, file: &str) -> Fallible<Optio
     if exit.is_none() {
         host.background += 1;
         host.processes.entry(process).or_default().number = Some(host.background);
-        host.say(Kind::Simulator, &format!("wavetank: {file} is still running, and the lesson continues"))?;
+        host.say_caveat(&format!("{file} is still running, and the lesson continues"))?;
     }
     Ok(Some((process, exit)))
 }
@@ -151,7 +150,7 @@ fn verify(call: &Call<'_>, file: &str, line: usize) -> Fallible<()> {
         if let Some(why) = explain_missing_program(call, &read_facts(call, process)?)? {
             let text = format!("{} is not checked: {why}", with(call, |it| it.place(line))?);
             let mut host = borrow(call.host);
-            host.say(Kind::Simulator, &format!("wavetank: {text}"))?;
+            host.say_caveat(&text)?;
             host.warnings.push(text);
             return Ok(());
         }

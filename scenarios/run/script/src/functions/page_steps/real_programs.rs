@@ -42,9 +42,8 @@ pub(super) fn keeps_running(
     })?;
 
     if !has_ended {
-        let text =
-            format!("wavetank: {} is still running, and the lesson continues in another terminal", program.program);
-        borrow(call.host).say(Kind::Simulator, &text)?;
+        let text = format!("{} is still running, and the lesson continues in another terminal", program.program);
+        borrow(call.host).say_caveat(&text)?;
     }
     Ok(!has_ended)
 }
