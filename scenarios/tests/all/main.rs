@@ -94,6 +94,7 @@ mod snapshots;
 mod spellings;
 mod stored_account;
 mod streams;
+mod student_edits;
 mod students;
 mod sweep;
 mod terminal_kubectl;

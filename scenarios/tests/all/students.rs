@@ -1,4 +1,4 @@
-//! A lesson runs as a student would run it: what its commands have done, its timing, its edits and its clusters.
+//! A lesson runs as a student would run it: what its commands have done, its timing and its clusters.
 
 use serde::Deserialize;
 
@@ -12,7 +12,7 @@ struct Reported {
 }
 
 /// Each command with its standard output, or with the reason for which it counts as left out.
-fn run(folder: &Folder, lesson: &str) -> String {
+pub(crate) fn run(folder: &Folder, lesson: &str) -> String {
     folder.write("lab.md", lesson);
     folder.run("run lab.md -o report.json").ends(0);
     let report: Vec<Reported> = serde_json::from_str(&folder.read("report.json")).unwrap();
@@ -31,7 +31,7 @@ fn run(folder: &Folder, lesson: &str) -> String {
 }
 
 /// What `test` says of a lesson, without the lines that have its durations.
-fn run_test(name: &str, lesson: &str, code: i32) -> String {
+pub(crate) fn run_test(name: &str, lesson: &str, code: i32) -> String {
     let folder = Folder::new(name);
     folder.write("lab.md", lesson);
     let test = folder.run("test lab.md").ends(code);
@@ -152,94 +152,6 @@ fn a_wait_that_is_too_short_times_out_also_after_an_update() {
     folder.run("test lab.md --update").ends(0);
     folder.run("test lab.md").ends(0);
     insta::assert_snapshot!(folder.read("lab.md"));
-}
-
-#[test]
-fn an_excerpt_with_a_name_is_an_edit_of_that_file_in_an_applied_folder() {
-    let folder = Folder::new("students-folder-edits");
-    let write_manifest = |name: &str| format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n");
-    folder.write("dev/colors.yaml", &write_manifest("dev"));
-    folder.write("prod/colors.yaml", &write_manifest("prod"));
-
-    let apply = "```sh\nkubectl apply -f dev/ -f ./prod\n```\n";
-    let mut lesson = apply.to_owned();
-    for (text, block) in [
-        ("Edit `dev/colors.yaml`", "data: {color: blue}\n"),
-        ("Edit `prod/colors.yaml`", "data: {color: green}\n"),
-        ("Replace `prod/colors.yaml`", &write_manifest("prod")),
-        ("```sh\nvi dev/colors.yaml\n```\nWrite", "data: {color: pink}\n"),
-        ("Change this", "data: {color: grey}\n"),
-    ] {
-        lesson += &format!("{text}:\n```yaml\n{block}```\n{apply}");
-    }
-    lesson += &format!("<!-- wavetank: file: dev/new.yaml -->\n```yaml\n{}```\n{apply}", write_manifest("new"));
-    lesson += &format!("```sh\nrm dev/new.yaml\n```\n{apply}");
-    let commands = run(&folder, &lesson);
-    insta::assert_snapshot!(format!("{commands}{}", folder.run("test lab.md").ends(0).stderr));
-}
-
-#[test]
-fn files_of_one_name_in_two_folders_each_get_their_own_block() {
-    let mut lesson = String::new();
-    for name in ["dev", "prod"] {
-        let manifest = format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n");
-        lesson += &format!("Save this as `{name}/colors.yaml`:\n```yaml\n{manifest}```\n");
-    }
-    lesson += "```sh\nkubectl apply -f dev/colors.yaml\nkubectl apply -f dev/colors.yaml -f prod/colors.yaml\n```\n";
-    insta::assert_snapshot!(run(&Folder::new("students-same-name"), &lesson));
-}
-
-#[test]
-fn an_excerpt_between_two_applies_is_an_edit_unless_its_place_is_open() {
-    let lesson = r#"
-Save this as `web.yaml`:
-```yaml
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 1
-  selector: {matchLabels: {app: web}}
-  template:
-    metadata: {labels: {app: web}}
-    spec: {containers: [{name: web, image: "nginx:1.26"}, {name: cache, image: "redis:7"}]}
-```
-```sh
-kubectl apply -f web.yaml
-```
-Ask for more pods:
-```yaml
-replicas: 2
-```
-instead of this:
-```yaml
-replicas: 1
-```
-```sh
-kubectl apply -f web.yaml
-```
-Change the image:
-```yaml
-image: nginx:1.27
-```
-```sh
-kubectl apply -f web.yaml
-```
-Change it for this container:
-```yaml
-- name: cache
-  image: redis:8
-```
-```sh
-kubectl apply -f web.yaml
-kubectl get deployment web -o jsonpath='{.spec.replicas} {..image}'
-```
-"#;
-    let folder = Folder::new("students-edits");
-    let commands = run(&folder, lesson);
-    let book = folder.run("book lab.md --converge").ends(0);
-    let decisions = book.stdout.split_once("What only you can decide:").unwrap().1;
-    insta::assert_snapshot!(format!("{commands}\n{decisions}"));
 }
 
 #[test]
@@ -423,22 +335,6 @@ kubectl config get-contexts -o name
 ```
 ";
     insta::assert_snapshot!(run(&Folder::new("students-profile"), lesson));
-}
-
-#[test]
-fn a_test_names_each_block_that_may_be_a_lost_edit() {
-    let mut lesson = "```sh
-kubectl create deployment web --image=nginx:1.27 --dry-run=client -o yaml > web.yaml
-kubectl apply -f web.yaml
-```
-"
-    .to_owned();
-    for excerpt in ["replica: 4", "spec: {pause: true}", "image: nginx:1.26", "replicas: [4"] {
-        lesson += &format!("Change this:\n```yaml\n{excerpt}\n```\n");
-    }
-    lesson += "<!-- wavetank: skip -->\n```yaml\nan: example\n```\n";
-    lesson += "```sh\nkubectl apply -f web.yaml\n```\n## Outlook\n```yaml\nanother: example\n```\n";
-    insta::assert_snapshot!(run_test("students-lost-edits", &lesson, 0));
 }
 
 #[test]

@@ -4,6 +4,8 @@ use page::{Command, Step};
 use simulation::assumptions::{Assumption, LessonAssumption};
 use simulation::session::Session;
 
+use super::paths::UsedFile;
+use super::targets::Block;
 use super::{Following, nodes};
 
 impl Following {
@@ -43,13 +45,16 @@ impl Following {
     }
 
     /// Notes that a file has got what the page shows in a line: an assumption, unless a directive names the file.
-    pub(super) fn note_saved(&mut self, path: &str, line: usize, assumption: LessonAssumption) {
-        let is_new = self.saved.insert(path.to_owned(), line).is_none();
+    pub(super) fn note_saved(&mut self, file: &UsedFile, line: usize, assumption: LessonAssumption) {
+        let is_new = self.saved.insert(file.absolute.clone(), line).is_none();
+        if let Some(block) = self.run.page.steps.iter().filter_map(Block::of).find(|block| block.line == line) {
+            self.targets.assign_block(block, file);
+        }
         self.used.insert(line);
         let is_named = |step: &Step| matches!(step, Step::File { line: at, named: true, .. } if *at == line);
         if !self.run.page.steps.iter().any(is_named) {
             let block = format!("the block at {}", self.place(line));
-            self.assume(if is_new { assumption } else { LessonAssumption::FileEdit }, path, &block);
+            self.assume(if is_new { assumption } else { LessonAssumption::FileEdit }, &file.path, &block);
         }
     }
 

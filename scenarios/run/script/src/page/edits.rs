@@ -11,44 +11,10 @@ use simulation::session::workstation::TerminalId;
 use super::Following;
 use super::excerpts::{Placement, is_ellipsis, place_excerpt};
 use super::manifests::applies;
+use super::paths::{UsedFile, is_name_of, strip_folder};
+use super::unplaced::{Obstacle, UnplacedExcerpt};
 
 const EDITORS: [&str; 8] = ["code", "emacs", "gedit", "nano", "nvim", "subl", "vi", "vim"];
-
-/// An excerpt that is an edit of a file, and has no certain place there.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct UnplacedExcerpt {
-    pub line: usize,
-    pub file: String,
-    obstacle: Obstacle,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Obstacle {
-    SeveralPlaces,
-    UnknownField,
-}
-
-impl UnplacedExcerpt {
-    /// A clause.
-    pub fn describe(&self) -> String {
-        let problem = match self.obstacle {
-            Obstacle::SeveralPlaces => "fits several places in",
-            Obstacle::UnknownField => "has a field that is unknown at its place in",
-        };
-        format!("the excerpt {problem} {}, so the file is applied without this edit", self.file)
-    }
-
-    /// What the author can do.
-    pub fn suggest_remedy(&self) -> &'static str {
-        match self.obstacle {
-            Obstacle::SeveralPlaces => {
-                "show the fields that lead to the place, such as the container's `name`, or the whole file"
-            }
-            Obstacle::UnknownField => "check the spelling and the indentation of its fields, or show the whole file",
-        }
-    }
-}
 
 /// The file that a command opens in an editor.
 pub(super) fn opened(text: &str) -> Option<&str> {
@@ -61,7 +27,7 @@ pub(super) fn opened(text: &str) -> Option<&str> {
 }
 
 /// A file that a command has written.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Written {
     /// The line of the command.
     line: usize,
@@ -79,15 +45,20 @@ pub(super) fn written(text: &str, line: usize) -> Option<(String, Written)> {
 
 impl Following {
     /// The line of the latest command that has written a file.
-    pub(super) fn written_at(&self, path: &str) -> Option<usize> {
-        self.written.get(path.trim_start_matches("./")).map(|written| written.line)
+    pub(super) fn written_at(&self, file: &UsedFile) -> Option<usize> {
+        self.written.get(&file.absolute).map(|written| written.line)
     }
 
-    /// Whether a name in the page means another file than the one at `path`, as `prod/web.yaml` does for
+    /// The same for commands and blocks.
+    pub(super) fn find_last_write(&self, file: &UsedFile) -> Option<usize> {
+        self.saved.get(&file.absolute).copied().max(self.written_at(file))
+    }
+
+    /// Whether a name in the page means another file than this one, as `prod/web.yaml` does for
     /// `dev/web.yaml`. A folder that no known file has may be from the author's own layout, so it decides nothing.
-    pub(super) fn means_other_file(&self, session: &Session, at: TerminalId, name: &str, path: &str) -> bool {
-        let Some(file) = session.absolute_path(at, path) else { return false };
-        if is_name_of(name, &file) || path.contains('/') && is_name_of(path, name) {
+    pub(super) fn means_other_file(&self, name: &str, file: &UsedFile, exists: bool) -> bool {
+        let path = &file.path;
+        if is_name_of(name, &file.absolute) || path.contains('/') && is_name_of(path, name) {
             return false;
         }
         // A page that shows this very path has the reader's layout.
@@ -95,81 +66,89 @@ impl Following {
         if path.contains('/') && self.run.page.steps.iter().any(shows_path) {
             return true;
         }
-        if !session.has_file(at, path) {
+        if !exists {
             return false;
         }
-        let is_of_project = self.project.iter().any(|known| is_name_of(known, &file));
+        let is_of_project = self.project.iter().any(|known| is_name_of(known, &file.absolute));
         self.first_uses.keys().any(|known| is_name_of(name, known))
             || is_of_project && self.project.iter().any(|known| is_name_of(name, known))
     }
 
     /// Replaces a file that a command has written by what the page shows for it since: a text with its name, or the
     /// complete form of a generated manifest.
-    pub fn save_replaced(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
-        let name = path.trim_start_matches("./");
-        let Some(written) = self.written.get(name).copied() else { return false };
+    pub(super) fn save_replaced(
+        &mut self,
+        session: &mut Session,
+        at: TerminalId,
+        file: &UsedFile,
+        line: usize,
+    ) -> bool {
+        let path = &file.path;
+        let Some(written) = self.written.get(&file.absolute).copied() else { return false };
         let old = session.read_file(at, path).filter(|_| written.generated);
         let object = old.and_then(|text| subject(&text));
         let shown = self.run.page.steps.iter().rev().find_map(|step| match step {
             Step::File { line: at, names, example: None, text, .. } if (written.line..line).contains(at) => {
-                let named = names.iter().any(|it| it.trim_start_matches("./") == name);
+                let named = names.iter().any(|it| is_name_of(it, &file.absolute));
                 let whole = || object.is_some() && subject(text) == object;
-                (named || whole()).then(|| (*at, text.clone()))
+                ((named || whole()) && !self.is_for_other_file(step, file)).then(|| (*at, text.clone()))
             }
             _ => None,
         });
         let Some((shown_at, text)) = shown else { return false };
         session.save_file(at, path, text.into_bytes());
-        self.written.remove(name);
-        self.note_saved(path, shown_at, LessonAssumption::FileEdit);
+        self.written.remove(&file.absolute);
+        self.note_saved(file, shown_at, LessonAssumption::FileEdit);
         true
     }
 
     /// Makes the changes in a manifest that the page shows as excerpts with its name. False if the latest block with
     /// the name is no excerpt. One whose fields have no place in the manifest changes nothing. A file of the project
     /// takes only the excerpts below `first_use`.
-    pub fn save_excerpts(
+    pub(super) fn save_excerpts(
         &mut self,
         session: &mut Session,
         at: TerminalId,
-        path: &str,
+        file: &UsedFile,
         line: usize,
         first_use: Option<usize>,
     ) -> bool {
-        let (page, name) = (self.run.page.clone(), path.rsplit('/').next());
-        let made = self.saved.get(path).copied().max(self.written_at(path));
-        let earlier_use = first_use.filter(|first_use| *first_use < line && session.has_file(at, path));
+        let page = self.run.page.clone();
+        let path = &file.path;
+        let exists = session.has_file(at, path);
+        let made = self.find_last_write(file);
+        let earlier_use = first_use.filter(|first_use| *first_use < line && exists);
         let since = made.or(earlier_use);
 
         // A project may have files of one name in several folders.
-        let of_project = session.absolute_path(at, path).filter(|_| made.is_none() && earlier_use.is_some());
-        let is_same_file = |other: &String| match &of_project {
-            Some(file) => is_name_of(other, file),
-            None => other.rsplit('/').next() == name && !self.means_other_file(session, at, other, path),
+        let is_of_project = made.is_none() && earlier_use.is_some();
+        let is_same_file = |name: &String| match is_of_project {
+            true => is_name_of(name, &file.absolute),
+            false => strip_folder(name) == strip_folder(path) && !self.means_other_file(name, file, exists),
         };
-        let shown = page.steps.iter().filter_map(|step| match step {
-            Step::File { line: at, names, example: None, text, named, .. } if since < Some(*at) && *at < line => {
-                names.iter().any(is_same_file).then(|| (*at, text, *named || is_whole(text)))
+        let mut shown = Vec::new();
+        for step in page.steps.iter().filter(|step| since < Some(step.line()) && step.line() < line) {
+            let Step::File { line, names, example: None, text, named, .. } = step else { continue };
+            if names.iter().any(is_same_file) && !(exists && self.is_for_other_file(step, file)) {
+                shown.push((*line, text, *named || is_whole(text)));
             }
-            _ => None,
-        });
-        let shown: Vec<(usize, &String, bool)> = shown.collect();
+        }
         let whole = shown.iter().rposition(|(.., is_whole)| *is_whole);
         let excerpts = &shown[whole.map_or(0, |at| at + 1)..];
         let old = match whole {
             // A file of the project is as its author wants it.
-            _ if excerpts.is_empty() || since.is_none() && session.has_file(at, path) => None,
+            _ if excerpts.is_empty() || since.is_none() && exists => None,
             Some(whole) => Some(shown[whole].1.clone()),
             None => session.read_file(at, path),
         };
         let Some(mut text) = old.filter(|old| is_whole(old)) else { return false };
         if let Some(whole) = whole {
-            self.note_saved(path, shown[whole].0, LessonAssumption::FileContent);
+            self.note_saved(file, shown[whole].0, LessonAssumption::FileContent);
         }
         let unedited = text.clone();
         for (shown_at, excerpt, _) in excerpts {
             if !self.take_quote(&unedited, *shown_at, excerpt)
-                && let Some(new) = self.edit_manifest(path, &text, *shown_at, excerpt)
+                && let Some(new) = self.edit_manifest(file, &text, *shown_at, excerpt)
             {
                 text = new;
             }
@@ -179,19 +158,27 @@ impl Following {
     }
 
     /// Makes the changes that the page shows without a name in the `lines` between two applies of a file.
-    pub fn save_unnamed_excerpts(&mut self, session: &mut Session, at: TerminalId, path: &str, lines: Range<usize>) {
+    pub(super) fn save_unnamed_excerpts(
+        &mut self,
+        session: &mut Session,
+        at: TerminalId,
+        file: &UsedFile,
+        lines: Range<usize>,
+    ) {
         let page = self.run.page.clone();
+        let path = &file.path;
         let mut unedited = None;
         for step in page.steps.iter().filter(|step| lines.contains(&step.line())) {
             let Step::File { line, names, example: None, text, .. } = step else { continue };
-            let is_newer = self.saved.get(path).copied().max(self.written_at(path)) < Some(*line);
+            let is_newer = self.find_last_write(file) < Some(*line);
             if names.is_empty()
+                && !self.is_for_other_file(step, file)
                 && is_newer
                 && !is_whole(text)
                 && !self.used.contains(line)
                 && let Some(old) = session.read_file(at, path).filter(|old| is_whole(old))
                 && !self.take_quote(unedited.get_or_insert_with(|| old.clone()), *line, text)
-                && let Some(new) = self.edit_manifest(path, &old, *line, text)
+                && let Some(new) = self.edit_manifest(file, &old, *line, text)
             {
                 session.save_file(at, path, new.into_bytes());
             }
@@ -208,17 +195,17 @@ impl Following {
     }
 
     /// A manifest with the excerpt in a line of the page; `None` if that changes nothing.
-    fn edit_manifest(&mut self, path: &str, old: &str, line: usize, excerpt: &str) -> Option<String> {
+    fn edit_manifest(&mut self, file: &UsedFile, old: &str, line: usize, excerpt: &str) -> Option<String> {
         match place_excerpt(old, excerpt) {
             Placement::Changed(new) => {
-                self.note_saved(path, line, LessonAssumption::FileEdit);
+                self.note_saved(file, line, LessonAssumption::FileEdit);
                 return Some(new);
             }
             Placement::Ambiguous if self.used.insert(line) => {
-                self.unplaced.push(UnplacedExcerpt { line, file: path.to_owned(), obstacle: Obstacle::SeveralPlaces });
+                self.unplaced.push(UnplacedExcerpt::new(line, file, Obstacle::SeveralPlaces));
             }
             Placement::UnknownField => {
-                let excerpt = UnplacedExcerpt { line, file: path.to_owned(), obstacle: Obstacle::UnknownField };
+                let excerpt = UnplacedExcerpt::new(line, file, Obstacle::UnknownField);
                 let current_command = self.run.outcomes.last_key_value().map_or(0, |(last, _)| last + 1);
                 self.misfits.push((current_command, excerpt));
             }
@@ -244,34 +231,27 @@ impl Following {
     }
 
     /// Writes what the page shows for a file since it was opened in an editor. False if it shows nothing.
-    pub fn save_edited(&mut self, session: &mut Session, at: TerminalId, path: &str, line: usize) -> bool {
-        let Some(opened) = self.edited.remove(path) else { return false };
-        let name = path.rsplit('/').next().unwrap_or(path);
+    pub(super) fn save_edited(&mut self, session: &mut Session, at: TerminalId, file: &UsedFile, line: usize) -> bool {
+        let Some(opened) = self.edited.remove(&file.absolute) else { return false };
+        let path = &file.path;
         let shown = self.run.page.steps.iter().find_map(|step| match step {
             Step::File { line: at, names, example: None, text, .. } if (opened..line).contains(at) => {
-                let own = names.is_empty() || names.iter().any(|it| it.rsplit('/').next() == Some(name));
+                let own = names.is_empty() || names.iter().any(|it| strip_folder(it) == strip_folder(path));
                 own.then(|| (*at, text.clone()))
             }
             _ => None,
         });
         let Some((shown_at, text)) = shown else { return false };
         let content = if is_whole(&text) {
-            self.note_saved(path, shown_at, LessonAssumption::FileEdit);
+            self.note_saved(file, shown_at, LessonAssumption::FileEdit);
             Some(text)
         } else {
-            session.read_file(at, path).and_then(|old| self.edit_manifest(path, &old, shown_at, &text))
+            session.read_file(at, path).and_then(|old| self.edit_manifest(file, &old, shown_at, &text))
         };
         let Some(content) = content else { return false };
         session.save_file(at, path, content.into_bytes());
         true
     }
-}
-
-/// Whether a name in the page can mean the file with this absolute path. `v1/web.yaml` cannot mean `/v2/web.yaml`.
-pub(super) fn is_name_of(name: &str, file: &str) -> bool {
-    let mut of_file = file.rsplit('/');
-    let mut of_name = name.rsplit('/').filter(|part| !matches!(*part, "" | "." | ".." | "~"));
-    of_name.all(|part| of_file.next() == Some(part))
 }
 
 /// Kind and name of the object in a manifest.

@@ -54,17 +54,7 @@ pub(super) fn place_excerpt(manifest: &str, excerpt: &str) -> Placement {
     let Some(part) = read_excerpt(excerpt) else { return Placement::None };
     let Ok(mut objects) = kubectl::yaml_documents(manifest) else { return Placement::None };
 
-    let mut search =
-        Search { types: Types::default(), part: &part, document: 0, found: Vec::new(), knows_outer_fields: false };
-    for (document, object) in objects.iter().enumerate() {
-        if part.get("kind").is_none_or(|kind| object["kind"] == *kind) {
-            let text = |field: &str| object[field].as_str().unwrap_or("");
-            let own = search.types.find_kind(text("apiVersion"), text("kind"), &[]);
-            search.document = document;
-            search.visit(object, own, "");
-        }
-    }
-
+    let search = Search::run(&objects, &part);
     let mut found = Vec::from_iter(&search.found);
     let most = found.iter().map(|candidate| candidate.shared).max();
     found.retain(|candidate| Some(candidate.shared) == most);
@@ -81,7 +71,7 @@ pub(super) fn place_excerpt(manifest: &str, excerpt: &str) -> Placement {
         _ if found.iter().any(is_quote) => Placement::Quoted,
         [only] => {
             let place = objects[only.document].pointer_mut(&only.path).expect("the search has been there");
-            if !shares_name(place, &part) && search.found.iter().any(|other| other.is_rival_of(only)) {
+            if count_shared_names(place, &part) == 0 && search.found.iter().any(|other| other.is_rival_of(only)) {
                 return Placement::Ambiguous;
             }
             merge(place, &part);
@@ -89,6 +79,15 @@ pub(super) fn place_excerpt(manifest: &str, excerpt: &str) -> Placement {
         }
         _ => Placement::Ambiguous,
     }
+}
+
+/// The most names that an excerpt shares with one of its places in a manifest; `None` if it has no place there.
+pub(super) fn measure_fit(manifest: &str, excerpt: &str) -> Option<usize> {
+    let part = read_excerpt(excerpt)?;
+    let objects = kubectl::yaml_documents(manifest).ok()?;
+    let found = Search::run(&objects, &part).found;
+    let places = found.iter().filter_map(|candidate| objects[candidate.document].pointer(&candidate.path));
+    places.map(|place| count_shared_names(place, &part)).max()
 }
 
 /// The fields of an excerpt. That of one item of a list, such as a container, has the item's fields.
@@ -111,7 +110,21 @@ struct Search<'a> {
     knows_outer_fields: bool,
 }
 
-impl Search<'_> {
+impl<'a> Search<'a> {
+    fn run(objects: &[Value], part: &'a Value) -> Self {
+        let mut search =
+            Search { types: Types::default(), part, document: 0, found: Vec::new(), knows_outer_fields: false };
+        for (document, object) in objects.iter().enumerate() {
+            if part.get("kind").is_none_or(|kind| object["kind"] == *kind) {
+                let text = |field: &str| object[field].as_str().unwrap_or("");
+                let own = search.types.find_kind(text("apiVersion"), text("kind"), &[]);
+                search.document = document;
+                search.visit(object, own, "");
+            }
+        }
+        search
+    }
+
     fn visit(&mut self, value: &Value, own: Type, path: &str) {
         match value {
             Value::Array(items) => {
@@ -173,16 +186,22 @@ fn count_shared(whole: &Value, part: &Value) -> usize {
     }
 }
 
-/// Whether `part` names something that `whole` has at the same path, such as a variable.
-fn shares_name(whole: &Value, part: &Value) -> bool {
+/// How many things `part` names that `whole` has at the same path, such as containers and variables.
+fn count_shared_names(whole: &Value, part: &Value) -> usize {
     match (whole, part) {
-        (Value::Object(whole), Value::Object(part)) => part.iter().any(|(field, new)| {
-            whole.get(field).is_some_and(|old| field == "name" && old == new || shares_name(old, new))
-        }),
-        (Value::Array(whole), Value::Array(part)) => {
-            part.iter().any(|new| whole.iter().any(|old| shares_name(old, new)))
+        (Value::Object(whole), Value::Object(part)) => {
+            let mut count = 0;
+            for (field, new) in part {
+                if let Some(old) = whole.get(field) {
+                    count += usize::from(field == "name" && old == new) + count_shared_names(old, new);
+                }
+            }
+            count
         }
-        _ => false,
+        (Value::Array(whole), Value::Array(part)) => {
+            part.iter().filter_map(|new| whole.iter().map(|old| count_shared_names(old, new)).max()).sum()
+        }
+        _ => 0,
     }
 }
 

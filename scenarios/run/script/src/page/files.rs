@@ -1,7 +1,7 @@
 //! Files that commands name and that are not there: a page shows them and has the reader save them, or they lie
 //! elsewhere in its project.
 
-use page::Step;
+use page::{Command, Step};
 use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
@@ -9,68 +9,135 @@ use simulation::session::workstation::TerminalId;
 use super::Following;
 use super::edits::{can_be_read, opened, written};
 use super::manifests::applies;
+use super::paths::{Reach, UsedFile, Walk, is_name_of, strip_folder};
+use super::targets::{Block, Reading};
 
 /// Maximum number of lines between a manifest without a name and the command that uses it.
 const NEAR: usize = 30;
 
 impl Following {
     /// Saves the files that a command names, as the page shows them above it.
-    pub fn save_files(&mut self, session: &mut Session, at: TerminalId, text: &str, line: usize) {
+    pub fn save_files(&mut self, session: &mut Session, at: TerminalId, text: &str, command: &Command) {
+        let line = command.line;
+        let page = self.run.page.clone();
+        let mut walk = Walk::start(session, at);
+        let mut files = walk.list_files(text, &self.list_planned_paths(&page.steps, line));
         if let Some(path) = opened(text) {
-            self.edited.insert(path.to_owned(), line);
+            let edited = walk.locate_file(path, Reach::Named).absolute;
+            files.retain(|file| file.absolute != edited);
+            self.edited.insert(edited, line);
             // Other commands of the line may need their files.
             if !text.contains(['&', ';']) {
                 return;
             }
         }
-        self.written.extend(written(text, line));
+        if let Some((path, written)) = written(text, line) {
+            self.written.insert(walk.locate_file(&path, Reach::Named).absolute, written);
+        }
+
         // Pages also quote a file to explain it, so a block is an edit only if the file is then applied.
-        let takes_edits = applies(text) || text.contains(" diff ");
-        let mut paths = named(text);
-        let mut in_folders = if takes_edits { self.visit_folders(session, at, text, line) } else { Vec::new() };
-        in_folders.retain(|path| !paths.contains(path));
-        paths.extend_from_slice(&in_folders);
-        for path in paths.into_iter().filter(|path| opened(text) != Some(path.as_str())) {
-            let first_use = session.absolute_path(at, &path).map(|file| *self.first_uses.entry(file).or_insert(line));
-            let first_use = first_use.filter(|_| takes_edits);
-            if self.save_edited(session, at, &path, line)
-                || self.save_excerpts(session, at, &path, line, first_use)
-                || self.save_replaced(session, at, &path, line)
-                || self.save_version(session, at, &path, line, first_use)
+        let is_apply = applies(text);
+        let takes_edits = is_apply || text.contains(" diff ");
+        files.retain(|file| takes_edits || file.reach == Reach::Named);
+        if files.is_empty() {
+            return;
+        }
+        for file in &files {
+            if !self.first_uses.contains_key(&file.absolute) {
+                self.first_uses.insert(file.absolute.clone(), line);
+                if !file.typed.contains('/') && session.has_file(at, &file.path) {
+                    self.follow_move(file);
+                }
+            }
+        }
+        self.choose_targets(&Reading { command, files: &files, takes_edits, walk: &walk });
+
+        let above = page.steps.iter().filter_map(Block::of).filter(|block| block.line < line);
+        let names = Vec::from_iter(above.flat_map(|block| block.names));
+        for file in &files {
+            let is_mentioned = file.reach == Reach::Named
+                || self.edited.contains_key(&file.absolute)
+                || names.iter().any(|name| is_name_of(name, &file.absolute));
+            if is_mentioned {
+                let first_use = takes_edits.then(|| self.first_uses[&file.absolute]);
+                self.save_file(session, at, file, text, line, first_use);
+            }
+        }
+        for file in &files {
+            if takes_edits
+                && file.reach != Reach::KustomizedFolder
+                && let Some(&previous) = self.last_applies.get(&file.absolute)
             {
-                continue;
+                self.save_unnamed_excerpts(session, at, file, previous..line);
             }
-            let shown = self.shown(&path, line, session, at).filter(|(_, content)| can_be_read(text, content));
-            let there = session.has_file(at, &path);
-            let older = self.saved.get(&path).is_some_and(|saved| shown.as_ref().is_some_and(|(line, _)| line > saved));
-            if there && !older {
-                continue;
+            if is_apply {
+                self.last_applies.insert(file.absolute.clone(), line);
             }
-            if let Some((line, content)) = shown {
-                session.save_file(at, &path, content.into_bytes());
-                self.note_saved(&path, line, LessonAssumption::FileContent);
-            } else {
-                // An earlier command may have written it where the terminals start.
-                let other = self.elsewhere(&path).unwrap_or_else(|| path.clone());
-                session.copy_project_file(at, &other, &path);
-                if other != path && session.has_file(at, &path) {
-                    self.assume(LessonAssumption::FileContent, &path, &format!("the project's {other}"));
-                }
+            self.compare_versions(session, at, &file.path);
+        }
+    }
+
+    /// After `mv web.yaml app/` and `cd app`, `web.yaml` is still the file that the page has made.
+    fn follow_move(&mut self, file: &UsedFile) {
+        if self.find_last_write(file).is_some() || self.project.iter().any(|known| is_name_of(known, &file.absolute)) {
+            return;
+        }
+        let is_namesake = |path: &str| strip_folder(path) == file.typed;
+        if let Some(line) = self.saved.iter().filter(|(path, _)| is_namesake(path)).map(|(_, line)| *line).max() {
+            self.saved.insert(file.absolute.clone(), line);
+        }
+        if let Some(written) = self.written.iter().filter(|(path, _)| is_namesake(path)).map(|(_, it)| *it).max() {
+            self.written.insert(file.absolute.clone(), written);
+        }
+    }
+
+    /// The paths of the `file` directives above a line that are still to be saved.
+    fn list_planned_paths<'a>(&self, steps: &'a [Step], line: usize) -> Vec<&'a str> {
+        let mut paths = Vec::new();
+        for step in steps.iter().filter(|step| step.line() < line) {
+            if let Step::File { line, names, named: true, example: None, .. } = step
+                && !self.used.contains(line)
+            {
+                paths.extend(names.first().map(String::as_str));
             }
         }
-        for path in named(text) {
-            if takes_edits && let Some(file) = session.absolute_path(at, &path) {
-                if let Some(&previous) = self.last_applies.get(&file) {
-                    self.save_unnamed_excerpts(session, at, &path, previous..line);
-                }
-                if applies(text) {
-                    self.last_applies.insert(file, line);
-                }
-            }
-            self.compare_versions(session, at, &path);
+        paths
+    }
+
+    /// `first_use` is the line of the first command that has read the file; `None` if this `command` applies nothing.
+    fn save_file(
+        &mut self,
+        session: &mut Session,
+        at: TerminalId,
+        file: &UsedFile,
+        command: &str,
+        line: usize,
+        first_use: Option<usize>,
+    ) {
+        if self.save_edited(session, at, file, line)
+            || self.save_excerpts(session, at, file, line, first_use)
+            || self.save_replaced(session, at, file, line)
+            || self.save_version(session, at, file, line, first_use)
+        {
+            return;
         }
-        for path in &in_folders {
-            self.compare_versions(session, at, path);
+        let path = &file.path;
+        let shown = self.shown(file, line, session, at).filter(|(_, content)| can_be_read(command, content));
+        let is_older =
+            self.saved.get(&file.absolute).zip(shown.as_ref()).is_some_and(|(saved, (line, _))| line > saved);
+        if session.has_file(at, path) && !is_older {
+            return;
+        }
+        if let Some((line, content)) = shown {
+            session.save_file(at, path, content.into_bytes());
+            self.note_saved(file, line, LessonAssumption::FileContent);
+        } else {
+            // An earlier command may have written it where the terminals start.
+            let other = self.elsewhere(path).unwrap_or_else(|| path.clone());
+            session.copy_project_file(at, &other, path);
+            if other != *path && session.has_file(at, path) {
+                self.assume(LessonAssumption::FileContent, path, &format!("the project's {other}"));
+            }
         }
     }
 
@@ -99,10 +166,12 @@ impl Following {
     }
 
     /// The latest text that the page shows for a file, with its line.
-    fn shown(&self, path: &str, before: usize, session: &Session, at: TerminalId) -> Option<(usize, String)> {
-        let base = |path: &str| path.rsplit('/').next().unwrap_or(path).to_owned();
+    fn shown(&self, file: &UsedFile, before: usize, session: &Session, at: TerminalId) -> Option<(usize, String)> {
+        let path = &file.path;
+        let exists = session.has_file(at, path);
         let files = || {
             self.run.page.steps.iter().rev().filter_map(|step| match step {
+                _ if exists && self.is_for_other_file(step, file) => None,
                 Step::File { line, names, example, text, .. } if *line < before => {
                     Some((*line, names, example.as_deref(), text))
                 }
@@ -113,10 +182,10 @@ impl Following {
             Some(example) => session.saved_page(&format!("https://k8s.io/examples/{example}")),
             None => Some(text.to_owned()),
         };
-        let wanted = base(path);
-        let is_wanted = |name: &String| base(name) == wanted && !self.means_other_file(session, at, name, path);
+        let wanted = strip_folder(path);
+        let is_wanted = |name: &String| strip_folder(name) == wanted && !self.means_other_file(name, file, exists);
         let named = files().find(|(_, names, example, _)| {
-            names.iter().any(is_wanted) || example.is_some_and(|example| base(example) == wanted)
+            names.iter().any(is_wanted) || example.is_some_and(|example| strip_folder(example) == wanted)
         });
         if let Some((line, _, example, text)) = named {
             return Some((line, content(example, text)?));
@@ -125,7 +194,7 @@ impl Following {
             return None;
         }
         let manifest = |text: &str| text.contains("apiVersion:") && text.contains("kind:");
-        let taken = |line: usize| self.saved.iter().any(|(saved, at)| *at == line && saved != path);
+        let taken = |line: usize| self.saved.iter().any(|(saved, at)| *at == line && !is_name_of(path, saved));
         let (line, _, example, text) = files().find(|(line, names, example, text)| {
             let near = before - line <= NEAR + text.lines().count();
             near && !taken(*line) && (example.is_some() || names.is_empty() && manifest(text))
@@ -141,77 +210,5 @@ impl Following {
         let whole = self.project.iter().filter(|it| *it == path || it.ends_with(&tail)).min_by_key(short);
         let below = || path.split_once('/').and_then(|(_, rest)| self.project.iter().find(|it| *it == rest));
         whole.or_else(below).cloned()
-    }
-}
-
-/// Words of a command that look like the names of files it reads.
-fn named(text: &str) -> Vec<String> {
-    const ENDINGS: [&str; 22] = [
-        ".yaml",
-        ".yml",
-        ".json",
-        ".txt",
-        ".properties",
-        ".conf",
-        ".env",
-        ".sh",
-        ".crt",
-        ".key",
-        ".csr",
-        ".toml",
-        ".cfg",
-        ".cnf",
-        ".ini",
-        ".py",
-        ".go",
-        ".js",
-        ".rb",
-        ".sql",
-        ".tmpl",
-        ".xml",
-    ];
-    // A here-document names no files that the command reads.
-    let joined = text.replace("\\\n", " ");
-    let first = joined.lines().next().unwrap_or_default();
-    let mut found: Vec<String> = Vec::new();
-    let mut words = first.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'' | ',' | '=' | ';' | '(' | ')'));
-    while let Some(word) = words.next() {
-        if word.starts_with('>') || word.ends_with('>') {
-            // What the command writes.
-            words.next();
-            continue;
-        }
-        if matches!(word, "-k" | "--kustomize") {
-            let folder = words.next().unwrap_or_default().trim_start_matches("./").trim_matches(['.', '/']);
-            let plain = !folder.contains(['$', ':', '<']);
-            found.extend(plain.then(|| format!("{folder}/kustomization.yaml").trim_start_matches('/').to_owned()));
-            continue;
-        }
-        let word = word.trim_start_matches('<').trim_start_matches("-f");
-        let path = ENDINGS.iter().any(|ending| word.ends_with(ending)) && !word.contains(['$', '*', '{', '<', '>']);
-        if path
-            && !word.contains("://")
-            && !word.starts_with('.') | word.starts_with("./")
-            && !found.contains(&word.to_owned())
-        {
-            found.push(word.to_owned());
-        }
-    }
-    found
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn commands_name_the_files_that_they_read() {
-        assert_eq!(named("kubectl apply -f pod.yaml -f ./a/b.yml"), ["pod.yaml", "./a/b.yml"]);
-        assert_eq!(named("kubectl apply -k ."), ["kustomization.yaml"]);
-        assert_eq!(named("kubectl apply -k ./base/"), ["base/kustomization.yaml"]);
-        assert_eq!(named("kubectl create cm x --from-file=app.properties"), ["app.properties"]);
-        assert_eq!(named("kubectl get pod -o yaml > web.yaml && cat x.json"), ["x.json"]);
-        assert_eq!(named("kubectl create cm x \\\n  --from-file=my.cnf <<E\nb.yaml\nE"), ["my.cnf"]);
-        assert!(named("kubectl apply -f https://k8s.io/a.yaml -f $X.yaml").is_empty());
     }
 }

@@ -23,7 +23,7 @@ fn words(text: &str) -> Vec<&str> {
 pub(super) fn applies(text: &str) -> bool {
     let words = words(text);
     let has = |wanted: &[&str]| words.iter().any(|word| wanted.contains(word));
-    has(&["apply", "create", "replace"]) && has(&["-f", "-k", "--filename"])
+    has(&["apply", "create", "replace"]) && has(&["-f", "-Rf", "-k", "--filename"])
 }
 
 impl Following {

@@ -10,7 +10,9 @@
 //! * `compared` – the outputs that the page shows, beside those of the run.
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
-//! * `excerpts` – where a part of a manifest belongs; `folders` – the files of a folder that a command applies.
+//! * `paths` – the files that a command reads; `targets` – which of them a block is for.
+//! * `subjects` – what else than those files an excerpt may be about.
+//! * `excerpts` – where a part of a manifest belongs; `unplaced` – the edits about which the author is asked.
 //! * `versions` – blocks that show a file which is there already.
 //! * `names` – the command as a reader types it, with names of this run; `lookup` – what a reader looks up for it.
 //! * `manifests` – those that the page shows and leaves to the reader to apply.
@@ -32,7 +34,6 @@ mod edits;
 mod excerpts;
 mod files;
 pub(crate) mod folder_name;
-mod folders;
 mod forks;
 mod highlights;
 mod left_out;
@@ -45,15 +46,19 @@ mod names;
 #[cfg(test)]
 mod node_tests;
 mod nodes;
+mod paths;
 mod readable;
 #[cfg(test)]
 mod reader_tests;
 mod report;
 mod source;
+mod subjects;
+mod targets;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
 mod tool_tests;
+mod unplaced;
 mod unsimulated;
 mod versions;
 
@@ -77,14 +82,14 @@ pub(crate) use self::course::{Beginning, Earlier, Passed};
 pub use self::course::{apply as apply_course, unmatched_rules};
 pub(crate) use self::desk::{Refused, desk, start_of};
 pub use self::desk::{is_marked, start_folder};
-#[doc(hidden)]
-pub use self::edits::UnplacedExcerpt;
 pub(crate) use self::forks::{Forked, Legacy};
 #[doc(hidden)]
 pub use self::left_out::LeftOut;
 pub(crate) use self::moment::{MAX_EVENTS_AHEAD, wait_before};
 pub(crate) use self::readable::readable;
 pub use self::report::Entry;
+#[doc(hidden)]
+pub use self::unplaced::UnplacedExcerpt;
 use self::unsimulated::Unsimulated;
 pub(crate) use self::unsimulated::find_lack;
 use crate::errors::{Place, Problem, Report, Sources};
@@ -244,8 +249,9 @@ pub(super) struct Following {
     pub names: Vec<(String, String)>,
     /// Variables that the page leaves to the reader to set.
     variables: BTreeSet<String>,
-    /// Files that the page shows and that were saved, with the lines that show them.
+    /// Absolute paths of the files that the page shows and that were saved, with the lines that show them.
     saved: BTreeMap<String, usize>,
+    targets: targets::Targets,
     /// Absolute paths of the files that commands have named, each with the line of the first.
     first_uses: BTreeMap<String, usize>,
     /// The same with the line of the latest command that has applied each.
@@ -259,9 +265,9 @@ pub(super) struct Following {
     updated: BTreeSet<ProcessId>,
     /// Whether neither the page nor its project says which nodes the cluster has.
     pub has_guessed_nodes: bool,
-    /// Files that were opened in an editor, with the lines of the commands.
+    /// Absolute paths of the files that were opened in an editor, with the lines of the commands.
     edited: BTreeMap<String, usize>,
-    /// Files that commands have written.
+    /// Absolute paths of the files that commands have written.
     written: BTreeMap<String, edits::Written>,
     /// Name of the folder in which the terminal starts, and the paths of the files in it.
     pub folder: String,
@@ -366,6 +372,7 @@ impl Following {
             printed: Vec::new(),
             names: Vec::new(),
             saved: BTreeMap::new(),
+            targets: Default::default(),
             first_uses: BTreeMap::new(),
             last_applies: BTreeMap::new(),
             unplaced: Vec::new(),

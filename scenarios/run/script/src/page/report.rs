@@ -92,8 +92,8 @@ impl Following {
             Step::File { line, .. } if let Some(path) = self.other_versions.get(line) => {
                 Some(Untyped { line: *line, command: None, reason: Omission::OtherVersion(path.clone()) })
             }
-            Step::File { line, example: None, named: false, names, text, .. }
-                if !(is_whole(text) && is_read(*line, names)) =>
+            Step::File { line, example: None, named, names, text, .. }
+                if !((*named || is_whole(text)) && is_read(*line, names)) =>
             {
                 Some(Untyped { line: *line, command: None, reason: Omission::Unused })
             }

@@ -7,7 +7,8 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
-use super::edits::{is_name_of, is_whole};
+use super::edits::is_whole;
+use super::paths::{UsedFile, is_name_of};
 
 /// A block with the name of a file.
 struct Version<'a> {
@@ -23,18 +24,18 @@ impl Following {
         &mut self,
         session: &mut Session,
         at: TerminalId,
-        path: &str,
+        file: &UsedFile,
         line: usize,
         first_use: Option<usize>,
     ) -> bool {
-        let Some(file) = session.absolute_path(at, path) else { return false };
+        let path = &file.path;
         let page = self.run.page.clone();
-        let versions = versions(&page.steps, &file);
+        let versions = versions(page.steps.iter().filter(|step| !self.is_for_other_file(step, file)), &file.absolute);
         let (above, below) = versions.split_at(versions.partition_point(|version| version.line < line));
         let Some(latest) = above.last() else { return false };
 
-        let is_overwritten = self.written_at(path).is_some_and(|written| written > latest.line);
-        if is_overwritten || self.saved.contains_key(path) || self.used.contains(&latest.line) {
+        let is_overwritten = self.written_at(file).is_some_and(|written| written > latest.line);
+        if is_overwritten || self.saved.contains_key(&file.absolute) || self.used.contains(&latest.line) {
             return false;
         }
         let Some(content) = session.read_file(at, path) else { return false };
@@ -49,7 +50,7 @@ impl Following {
         }
 
         session.save_file(at, path, latest.text.as_bytes().to_vec());
-        self.note_saved(path, latest.line, LessonAssumption::FileEdit);
+        self.note_saved(file, latest.line, LessonAssumption::FileEdit);
         true
     }
 
@@ -76,7 +77,7 @@ impl Following {
 }
 
 /// The blocks that name the file with this absolute path, in the order of the page.
-fn versions<'a>(steps: &'a [Step], file: &str) -> Vec<Version<'a>> {
+fn versions<'a>(steps: impl Iterator<Item = &'a Step>, file: &str) -> Vec<Version<'a>> {
     let is_same_file = |name: &String| is_name_of(name, file);
     let version = |step: &'a Step| {
         let Step::File { line, names, text, example: None, named, .. } = step else { return None };
@@ -84,16 +85,20 @@ fn versions<'a>(steps: &'a [Step], file: &str) -> Vec<Version<'a>> {
         let is_mentioned = !named && names.iter().any(is_same_file);
         (has_directive || is_mentioned).then_some(Version { line: *line, text, has_directive })
     };
-    steps.iter().filter_map(version).collect()
+    steps.filter_map(version).collect()
 }
 
 /// Whether a whole manifest has all the objects of an older one, and changes or adds something.
 fn is_edit_of(new: &str, old: &str) -> bool {
+    has_objects_of(new, old) && kubectl::yaml_documents(new).ok() != kubectl::yaml_documents(old).ok()
+}
+
+pub(super) fn has_objects_of(new: &str, old: &str) -> bool {
     let Ok(new_objects) = kubectl::yaml_documents(new) else { return false };
     let Ok(old_objects) = kubectl::yaml_documents(old) else { return false };
 
     let is_kept = |old: &Value| {
         new_objects.iter().any(|new| new["kind"] == old["kind"] && new["metadata"]["name"] == old["metadata"]["name"])
     };
-    is_whole(new) && new_objects != old_objects && old_objects.iter().all(is_kept)
+    is_whole(new) && old_objects.iter().all(is_kept)
 }

@@ -134,7 +134,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         let mut host = borrow(call.host);
         let host = &mut *host;
         let (Some(session), Some(following)) = (&mut host.session, &mut host.page) else { return Ok(()) };
-        following.save_files(session, at, &text, command.line);
+        following.save_files(session, at, &text, command);
         following.link_folder(session, at, &text);
         session.world().revision()
     };

@@ -1,0 +1,65 @@
+//! The edits about which the author is asked.
+
+use super::paths::UsedFile;
+
+/// An excerpt that is an edit, and has no certain file or no certain place in its file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct UnplacedExcerpt {
+    pub line: usize,
+    pub file: String,
+    obstacle: Obstacle,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Obstacle {
+    SeveralPlaces,
+    UnknownField,
+    /// It fits the file or manifest with this name just as well.
+    OtherFile(String),
+    /// It also fits the file with this path, which another block of commands applies.
+    LessLikelyFile(String),
+    /// It may be about the object in the cluster, as below `kubectl edit`.
+    LiveObject,
+}
+
+impl UnplacedExcerpt {
+    pub(super) fn new(line: usize, file: &UsedFile, obstacle: Obstacle) -> Self {
+        UnplacedExcerpt { line, file: file.path.clone(), obstacle }
+    }
+
+    /// A clause.
+    pub fn describe(&self) -> String {
+        const UNEDITED: &str = "so the file is applied without this edit";
+        let file = &self.file;
+        match &self.obstacle {
+            Obstacle::SeveralPlaces => format!("the excerpt fits several places in {file}, {UNEDITED}"),
+            Obstacle::UnknownField => {
+                format!("the excerpt has a field that is unknown at its place in {file}, {UNEDITED}")
+            }
+            Obstacle::LiveObject => {
+                format!("the excerpt may be about the object in the cluster instead of {file}, {UNEDITED}")
+            }
+            Obstacle::OtherFile(other) => format!("the block fits both {file} and {other}, so no file gets this edit"),
+            Obstacle::LessLikelyFile(other) => {
+                format!("the block is taken for an edit of {file} alone, although it also fits {other}")
+            }
+        }
+    }
+
+    /// What the author can do.
+    pub fn suggest_remedy(&self) -> &'static str {
+        match self.obstacle {
+            Obstacle::SeveralPlaces => {
+                "show the fields that lead to the place, such as the container's `name`, or the whole file"
+            }
+            Obstacle::UnknownField => "check the spelling and the indentation of its fields, or show the whole file",
+            Obstacle::LiveObject => {
+                "name the file above the excerpt if that is an edit, or else use the directive `skip`"
+            }
+            Obstacle::OtherFile(_) | Obstacle::LessLikelyFile(_) => {
+                "name each file to edit, with its folder, above the block; if it is no edit, use the directive `skip`"
+            }
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! The edits that a student makes in files between the commands of a lesson.
+
+use crate::folder::Folder;
+use crate::students::{run, run_test};
+
+#[test]
+fn an_excerpt_with_a_name_is_an_edit_of_that_file_in_an_applied_folder() {
+    let folder = Folder::new("students-folder-edits");
+    let write_manifest = |name: &str| format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n");
+    folder.write("dev/colors.yaml", &write_manifest("dev"));
+    folder.write("prod/colors.yaml", &write_manifest("prod"));
+
+    let apply = "```sh\nkubectl apply -f dev/ -f ./prod\n```\n";
+    let mut lesson = apply.to_owned();
+    for (text, block) in [
+        ("Edit `dev/colors.yaml`", "data: {color: blue}\n"),
+        ("Edit `prod/colors.yaml`", "data: {color: green}\n"),
+        ("Replace `prod/colors.yaml`", &write_manifest("prod")),
+        ("```sh\nvi dev/colors.yaml\n```\nWrite", "data: {color: pink}\n"),
+        ("Change this", "data: {color: grey}\n"),
+    ] {
+        lesson += &format!("{text}:\n```yaml\n{block}```\n{apply}");
+    }
+    lesson += &format!("<!-- wavetank: file: dev/new.yaml -->\n```yaml\n{}```\n{apply}", write_manifest("new"));
+    lesson += &format!("```sh\nrm dev/new.yaml\n```\n{apply}");
+    let commands = run(&folder, &lesson);
+    insta::assert_snapshot!(format!("{commands}{}", folder.run("test lab.md").ends(0).stderr));
+}
+
+#[test]
+fn files_of_one_name_in_two_folders_each_get_their_own_block() {
+    let mut lesson = String::new();
+    for name in ["dev", "prod"] {
+        let manifest = format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\n");
+        lesson += &format!("Save this as `{name}/colors.yaml`:\n```yaml\n{manifest}```\n");
+    }
+    lesson += "```sh\nkubectl apply -f dev/colors.yaml\nkubectl apply -f dev/colors.yaml -f prod/colors.yaml\n```\n";
+    insta::assert_snapshot!(run(&Folder::new("students-same-name"), &lesson));
+}
+
+#[test]
+fn an_excerpt_between_two_applies_is_an_edit_unless_its_place_is_open() {
+    let lesson = r#"
+Save this as `web.yaml`:
+```yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 1
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec: {containers: [{name: web, image: "nginx:1.26"}, {name: cache, image: "redis:7"}]}
+```
+```sh
+kubectl apply -f web.yaml
+```
+Ask for more pods:
+```yaml
+replicas: 2
+```
+instead of this:
+```yaml
+replicas: 1
+```
+```sh
+kubectl apply -f web.yaml
+```
+Change the image:
+```yaml
+image: nginx:1.27
+```
+```sh
+kubectl apply -f web.yaml
+```
+Change it for this container:
+```yaml
+- name: cache
+  image: redis:8
+```
+```sh
+kubectl apply -f web.yaml
+kubectl get deployment web -o jsonpath='{.spec.replicas} {..image}'
+```
+"#;
+    let folder = Folder::new("students-edits");
+    let commands = run(&folder, lesson);
+    let book = folder.run("book lab.md --converge").ends(0);
+    let decisions = book.stdout.split_once("What only you can decide:").unwrap().1;
+    insta::assert_snapshot!(format!("{commands}\n{decisions}"));
+}
+
+#[test]
+fn a_test_names_each_block_that_may_be_a_lost_edit() {
+    let mut lesson = "```sh
+kubectl create deployment web --image=nginx:1.27 --dry-run=client -o yaml > web.yaml
+kubectl apply -f web.yaml
+```
+"
+    .to_owned();
+    for excerpt in ["replica: 4", "spec: {pause: true}", "image: nginx:1.26", "replicas: [4"] {
+        lesson += &format!("Change this:\n```yaml\n{excerpt}\n```\n");
+    }
+    lesson += "<!-- wavetank: skip -->\n```yaml\nan: example\n```\n";
+    lesson += "```sh\nkubectl apply -f web.yaml\n```\n## Outlook\n```yaml\nanother: example\n```\n";
+    insta::assert_snapshot!(run_test("students-lost-edits", &lesson, 0));
+}
+
+/// A folder with the Deployments `dev` and `prod`, each in a `web.yaml` of its own, and a Service.
+fn write_two_stages(test: &str) -> Folder {
+    let folder = Folder::new(test);
+    for name in ["dev", "prod"] {
+        folder.write(&format!("{name}/web.yaml"), &write_deployment(name, 1));
+    }
+    folder
+        .write("dev/service.yaml", "{apiVersion: v1, kind: Service, metadata: {name: web}, spec: {ports: [port: 80]}}");
+    folder
+}
+
+fn write_deployment(name: &str, replicas: u32) -> String {
+    let manifest = "apiVersion: apps/v1
+kind: Deployment
+metadata: {name: NAME}
+spec:
+  selector: {matchLabels: {app: NAME}}
+  template: {metadata: {labels: {app: NAME}}, spec: {containers: [{name: NAME, image: 'nginx:1.26'}]}}";
+    format!("{}\n  replicas: {replicas}", manifest.replace("NAME", name))
+}
+
+fn show(text: &str, block: &str) -> String {
+    format!("{text}:\n```yaml\n{block}\n```\n")
+}
+
+/// The replicas and images of all Deployments after an edit between two blocks of commands, and the test's warnings.
+fn try_edit(folder: &Folder, above: &str, edit: &str, below: &str) -> String {
+    let get = "kubectl get deployments -o jsonpath='{.items[*].spec.replicas} {..image}'";
+    let commands = run(folder, &format!("```sh\n{above}\n```\n{edit}```sh\n{below}\n{get}\n```\n"));
+    let warnings = folder.run("test lab.md").ends(0).stderr;
+    let warnings = Vec::from_iter(warnings.lines().filter(|line| !line.contains("no output was compared")));
+    format!("{} {warnings:?}\n", commands.lines().last().unwrap())
+}
+
+#[test]
+fn the_commands_around_an_excerpt_decide_what_it_is_about() {
+    let apply = "kubectl apply -f dev";
+    let create = "kubectl create deployment new --image=redis:7 --dry-run=client -o yaml >";
+    let here = "kubectl apply -f web.yaml";
+    let then = "\n```\nThen:\n```sh\n";
+    let unnamed = "Change this";
+    let folder = write_two_stages("students-surroundings");
+    let mut answers = String::new();
+    for (above, text, below) in [
+        ("kubectl edit deployment dev", unnamed, apply),
+        ("kubectl scale deployment dev --replicas=2 -o yaml", unnamed, apply),
+        (&format!("{create} dev/new.yaml"), unnamed, apply),
+        ("kubectl apply -R -f .", unnamed, "kubectl apply -R -f ."),
+        ("kubectl apply -R -f .", "Edit `prod/web.yaml`", "kubectl apply -R -f ."),
+        ("pwd", &(show("Here is another", &write_deployment("new", 2)) + "Note this"), apply),
+        (&format!("{create} new.yaml --replicas=2"), "Note this", &format!("kubectl apply -f new.yaml{then}{apply}")),
+        ("kubectl apply -f prod\ncd dev", "Edit `web.yaml`", &format!("{here}{then}cd ../prod\n{here}")),
+        ("cd prod", unnamed, "cd .. && kubectl apply -f dev/web.yaml"),
+        ("pwd", unnamed, "cd prod && ls && cd - && kubectl apply -f dev/web.yaml"),
+        (&format!("{create} new.yaml\nmv new.yaml prod\ncd prod"), "Edit `new.yaml`", "kubectl apply -f new.yaml"),
+        (&format!("{create} web.yaml"), "Edit `web.yaml` and `dev/web.yaml`", "kubectl apply -f web.yaml -f dev"),
+    ] {
+        let answer = try_edit(&folder, &format!("{apply}\n{above}"), &show(text, "replicas: 2"), below);
+        answers += &format!("{above:?}, {text:?}, {below:?}\n  {answer}");
+    }
+    let sidecar = show(unnamed, "containers: [{name: prod, image: 'nginx:1.26'}]");
+    let both = "kubectl apply -f dev\n```\nThen:\n```sh\nkubectl apply -f prod";
+    insta::assert_snapshot!(format!(
+        "{answers}a container that the other file has\n  {}",
+        try_edit(&folder, both, &sidecar, both)
+    ));
+}
+
+#[test]
+fn a_block_that_fits_two_files_goes_to_the_one_that_the_page_means_or_is_a_question() {
+    let edits = [
+        ("no name", show("Change this", "replicas: 2")),
+        ("a name without a folder", show("Edit `web.yaml`", "replicas: 2")),
+        ("a container's name", show("Change this", "containers: [{name: prod, image: 'nginx:1.27'}]")),
+        ("a whole manifest", show("Edit `web.yaml`", &write_deployment("prod", 2))),
+        ("an editor", show("```sh\nvi prod/web.yaml\n```\nChange this", "replicas: 2")),
+        ("both paths", show("Edit `dev/web.yaml` and `prod/web.yaml`", "replicas: 2")),
+        (
+            "a block for each",
+            show("Edit `dev/web.yaml`", "replicas: 2") + &*show("Edit `prod/web.yaml`", "replicas: 3"),
+        ),
+    ];
+    let applies = [
+        "kubectl apply -f dev -f prod",
+        "kubectl apply -f dev/web.yaml\nkubectl apply -f ./prod/web.yaml",
+        "cd prod\nkubectl apply -f .\ncd ../dev\nkubectl apply -f web.yaml\ncd ..",
+        "cd dev && kubectl apply -f . && cd ..\npwd; (cd prod && kubectl apply -f web.yaml)",
+        "kubectl apply -f dev\n```\nThen:\n```sh\nkubectl apply -f prod",
+    ];
+
+    let folder = write_two_stages("students-targets");
+    let mut answers = String::new();
+    for (name, edit) in &edits {
+        answers += &format!("== {name}\n");
+        for apply in applies {
+            answers += &try_edit(&folder, apply, edit, apply);
+        }
+    }
+    insta::assert_snapshot!(answers);
+}
+
+#[test]
+fn a_block_that_has_made_a_file_does_not_replace_another_of_its_name() {
+    let mut lesson = String::new();
+    for name in ["dev", "prod"] {
+        lesson += &format!("```sh\nmkdir ~/{name}\ncd ~/{name}\n```\nSave this as `web.yaml`:\n");
+        lesson += &format!("```yaml\n{}\n```\n```sh\nkubectl apply -f web.yaml\n```\n", write_deployment(name, 1));
+    }
+    lesson += "```sh\ncd ..\nkubectl delete -f dev/web.yaml\n```\nChange this:\n```yaml\nreplicas: 2\n```\n";
+    lesson += "```sh\nkubectl apply -f prod\nkubectl get -f prod\n```\n";
+    insta::assert_snapshot!(run(&Folder::new("students-own-blocks"), &lesson));
+}
+
+#[test]
+fn a_test_warns_of_a_file_directive_that_no_command_reads() {
+    let save = |path: &str| format!("<!-- wavetank: file: {path} -->\n```yaml\n{}\n```\n", write_deployment("web", 1));
+    let lesson = format!("{}{}```sh\nkubectl apply -f k8s\n```\n", save("k8s/web.yaml"), save("k9s/other.yaml"));
+    insta::assert_snapshot!(run_test("students-unread-directive", &lesson, 0));
+}
