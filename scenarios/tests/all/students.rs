@@ -298,6 +298,24 @@ kind load docker-image shop:1 --name dev
 }
 
 #[test]
+fn kubectl_reports_each_name_that_it_takes_for_the_cluster() {
+    let folder = Folder::new("students-guesses");
+    for (commands, code) in [
+        ("kubectl config set-context kind-deb --namespace=default", 5),
+        ("kubectl config use-context --v=0 kind-deb", 5),
+        ("kubectl get nodes --cluster kind-deb", 5),
+        ("kubectl get nodes --user kind-deb", 5),
+        ("kubectl get nodes --context kind-deb --watch", 5),
+        ("kubectl config set-context own --cluster=kind-deb --user=kind-dev\nkubectl get nodes --context own", 5),
+        ("kubectl config set-context kind-dev --namespace=default", 0),
+        ("kubectl config set-context kind-own --cluster=kind-dev --user=kind-dev", 0),
+    ] {
+        folder.write("lab.md", &format!("```sh\nkind create cluster --name dev\n{commands}\n```\n"));
+        folder.run("test lab.md --strict").ends(code);
+    }
+}
+
+#[test]
 fn a_tool_refuses_a_cluster_that_is_stopped_or_deleted() {
     let lesson = "```sh
 k3d cluster create a --agents 1
@@ -328,6 +346,10 @@ kubectl config set-context --current --namespace=shop
 kubectl config use-context kubernetes-admin@kubernetes
 minikube -p lab update-context
 kubectl config get-contexts lab
+minikube stop -p lab --keep-context-active
+kubectl config current-context
+minikube stop -p lab
+kubectl config use-context lab 2>&1
 minikube start -p lab
 kubectl --context lab get services -o name
 minikube delete -p lab

@@ -71,6 +71,8 @@ pub(crate) struct Stored {
     pub files: BTreeMap<String, Config>,
     /// The contexts of local clusters that have been deleted. They do not stand for the simulated cluster.
     deleted: BTreeSet<String>,
+    /// See [`Kubeconfigs::read_guess`]. The released [`crate::Call`] cannot get a variant for that report.
+    pub guess: Option<String>,
 }
 
 impl Kubeconfigs {
@@ -89,11 +91,27 @@ impl Kubeconfigs {
     /// Models: minikube pkg/minikube/kubeconfig/settings.go (PopulateFromSettings).
     #[doc(hidden)]
     pub fn write_local_context(&mut self, name: &str, namespace: &str) {
+        self.0.deleted.remove(name);
         let admin = Config::of_admin();
         let config = self.0.files.entry(DEFAULT_FILE.to_owned()).or_default();
         config.clusters.insert(name.into(), admin.clusters[CLUSTER].clone());
         config.users.insert(name.into(), admin.users[ADMIN].clone());
         config.contexts.insert(name.into(), json!({"cluster": name, "namespace": namespace, "user": name}));
+    }
+
+    /// Undoes [`Self::write_local_context`].
+    ///
+    /// Models: minikube pkg/minikube/kubeconfig/context.go (DeleteContext).
+    #[doc(hidden)]
+    pub fn remove_local_context(&mut self, name: &str) {
+        self.0.deleted.insert(name.to_owned());
+        let Some(config) = self.0.files.get_mut(DEFAULT_FILE) else { return };
+        config.clusters.remove(name);
+        config.users.remove(name);
+        config.contexts.remove(name);
+        if config.current_context == name {
+            config.current_context.clear();
+        }
     }
 
     /// Makes a context the current one, if the default file has it.
@@ -133,10 +151,11 @@ impl Kubeconfigs {
         Kubeconfigs(Stored { deleted, ..Kubeconfigs::default().0 })
     }
 
-    /// Whether a context exists only because its name is usual for a local cluster.
+    /// Set if these files are no change, but kubectl's report that it has taken a name without an entry for that of the
+    /// simulated cluster.
     #[doc(hidden)]
-    pub fn is_guessed_context(&self, name: &str) -> bool {
-        self.implies_entry(name) && !self.0.files.values().any(|config| config.contexts.contains_key(name))
+    pub fn read_guess(&self) -> Option<&str> {
+        self.0.guess.as_deref()
     }
 
     /// Whether a context, a cluster or a user of this name exists without an entry in a file.
@@ -148,7 +167,7 @@ impl Kubeconfigs {
 impl Default for Kubeconfigs {
     fn default() -> Self {
         let files = BTreeMap::from([(DEFAULT_FILE.to_string(), Config::of_admin())]);
-        Kubeconfigs(Stored { files, deleted: BTreeSet::new() })
+        Kubeconfigs(Stored { files, deleted: BTreeSet::new(), guess: None })
     }
 }
 
@@ -207,14 +226,12 @@ impl Config {
         })
     }
 
-    /// Adds the context that a tool for local clusters creates, if `name` is the name of one.
-    pub fn add_local(&mut self, name: &str, all: &Kubeconfigs) {
-        if all.implies_entry(name) && !self.contexts.contains_key(name) {
-            let admin = Config::of_admin();
-            self.clusters.entry(name.into()).or_insert_with(|| admin.clusters[CLUSTER].clone());
-            self.users.entry(name.into()).or_insert_with(|| admin.users[ADMIN].clone());
-            self.contexts.insert(name.into(), json!({"cluster": name, "user": name}));
-        }
+    /// Adds the context that a tool for local clusters creates.
+    pub fn add_local(&mut self, name: &str) {
+        let admin = Config::of_admin();
+        self.clusters.entry(name.into()).or_insert_with(|| admin.clusters[CLUSTER].clone());
+        self.users.entry(name.into()).or_insert_with(|| admin.users[ADMIN].clone());
+        self.contexts.insert(name.into(), json!({"cluster": name, "user": name}));
     }
 }
 

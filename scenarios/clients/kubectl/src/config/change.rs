@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
-use super::{load, path, store};
+use super::{add_implied_context, load, path, store};
 use crate::kubeconfig::Config;
 
 pub(crate) const SET_CONTEXT_FLAGS: &[Flag] = &[
@@ -61,7 +61,7 @@ pub(crate) fn use_context(session: &mut Session, args: &Args) -> Step<()> {
         return Err(Failure::message("empty context names are not allowed").into());
     }
     let mut config = load(session, args)?.unwrap_or_default();
-    config.add_local(name, &session.kubeconfigs);
+    add_implied_context(session, &mut config, name)?;
     if !config.contexts.contains_key(name) {
         return Err(Failure::message(format!("no context exists with the name: \"{name}\"")).into());
     }
@@ -83,7 +83,10 @@ pub(crate) fn set_context(session: &mut Session, args: &Args) -> Step<()> {
         ([name], false) => name.clone(),
         _ => return Err(args.usage(format!("Unexpected args: [{}]", args.words.join(" "))).into()),
     };
-    config.add_local(&name, &session.kubeconfigs);
+    // A context for a cluster of another name is the reader's own.
+    if !args.has("cluster") || args.text("cluster") == name {
+        add_implied_context(session, &mut config, &name)?;
+    }
     let done = if config.contexts.contains_key(&name) { "modified" } else { "created" };
     let context = config.contexts.entry(name.clone()).or_insert_with(|| json!({"cluster": "", "user": ""}));
     for field in ["cluster", "user", "namespace"] {

@@ -105,39 +105,36 @@ pub(crate) struct Selected {
 }
 
 /// Resolves `--kubeconfig`, `--context`, `--cluster`, `--user` and `--token`.
-pub(crate) fn select(session: &Session, args: &Args) -> Result<Selected, Failure> {
+pub(crate) fn select(session: &mut Session, args: &Args) -> Step<Selected> {
     if let Some(pod) = session.process().program.pod.as_ref().filter(|_| !args.has("kubeconfig")) {
         // There is no kubeconfig that could have these names.
         let named = |flag: &str| args.global(flag).filter(|name| !name.is_empty());
         let missing = named("context").map(no_context).or_else(|| named("user").map(no_user));
         if let Some(failure) = missing.or_else(|| named("cluster").map(no_cluster)) {
-            return Err(failure);
+            return Err(failure.into());
         }
         let token = args.global("token").or(pod.token.as_deref());
         let user = token.map(api::identity::of_token).ok_or_else(no_server)?;
         return Ok(Selected { namespace: pod.namespace.clone(), user: Some(user) });
     }
     let Some(mut config) = load(session, args)? else {
-        return Err(Failure::message(format!("stat {}: no such file or directory", path(args))));
+        return Err(Failure::message(format!("stat {}: no such file or directory", path(args))).into());
     };
     let name = args.global("context").unwrap_or(&config.current_context).to_string();
-    config.add_local(&name, &session.kubeconfigs);
+    add_implied_context(session, &mut config, &name)?;
     let none = Value::Object(Map::new());
     let context = match config.contexts.get(&name) {
         Some(context) => context,
         None if name.is_empty() => &none,
-        None => return Err(no_context(&name)),
+        None => return Err(no_context(&name).into()),
     };
     let cluster = args.global("cluster").unwrap_or(text(context, "/cluster"));
-    if args.global("server").is_none()
-        && !config.clusters.contains_key(cluster)
-        && !session.kubeconfigs.implies_entry(cluster)
-    {
-        return Err(args.global("cluster").map_or_else(no_server, no_cluster));
+    if args.global("server").is_none() && !config.clusters.contains_key(cluster) && !session.guess_entry(cluster)? {
+        return Err(args.global("cluster").map_or_else(no_server, no_cluster).into());
     }
     let user = args.global("user").unwrap_or(text(context, "/user"));
-    if args.global("user").is_some() && !config.users.contains_key(user) && !session.kubeconfigs.implies_entry(user) {
-        return Err(no_user(user));
+    if !config.users.contains_key(user) && !session.guess_entry(user)? && args.global("user").is_some() {
+        return Err(no_user(user).into());
     }
     let namespace = Some(text(context, "/namespace").to_string()).filter(|namespace| !namespace.is_empty());
     let entry = config.users.get(user);
@@ -146,9 +143,17 @@ pub(crate) fn select(session: &Session, args: &Args) -> Result<Selected, Failure
     if has_plugin && recognised.as_deref() == Some(api::identity::ANONYMOUS) && !args.dry_run()?.is_local() {
         return Err(Failure::not_simulated(format!(
             "the credential plugin of user \"{user}\" is not simulated; use --token"
-        )));
+        ))
+        .into());
     }
     Ok(Selected { namespace, user: recognised })
+}
+
+fn add_implied_context(session: &mut Session, config: &mut Config, name: &str) -> Step<()> {
+    if !config.contexts.contains_key(name) && session.guess_entry(name)? {
+        config.add_local(name);
+    }
+    Ok(())
 }
 
 fn no_context(name: &str) -> Failure {

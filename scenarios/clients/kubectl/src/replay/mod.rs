@@ -288,6 +288,20 @@ impl<'a, 'f> Session<'a, 'f> {
         self.take(|| Call::Configure(changed)).map(|_| ())
     }
 
+    /// Whether a name that the kubeconfig lacks stands for the simulated cluster. If so, that is reported as a guess.
+    pub fn guess_entry(&mut self, name: &str) -> Step<bool> {
+        if !self.kubeconfigs.implies_entry(name) {
+            return Ok(false);
+        }
+        // A resumed process has only the answers of its loop.
+        if self.resumed().is_none() {
+            let mut report = Kubeconfigs::clone(&self.kubeconfigs);
+            report.0.guess = Some(name.to_owned());
+            self.take(|| Call::Configure(Arc::new(report)))?;
+        }
+        Ok(true)
+    }
+
     /// Writes local files.
     pub fn save(&mut self, files: Vec<SavedFile>) -> Step<()> {
         self.take(|| Call::Save(files.into())).map(|_| ())

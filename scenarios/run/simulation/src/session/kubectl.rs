@@ -265,7 +265,10 @@ impl Kubectl {
             Some(Call::Edit(editor)) => asked.editor = Some(editor),
             Some(Call::Configure(kubeconfigs)) => {
                 self.answer(Answer::Slept { at: unix });
-                asked.kubeconfigs = Some(kubeconfigs);
+                match kubeconfigs.read_guess() {
+                    Some(name) => asked.guessed_context = Some(name.to_owned()),
+                    None => asked.kubeconfigs = Some(kubeconfigs),
+                }
                 asked.at_once = true;
             }
             Some(Call::Save(files)) => {

@@ -605,6 +605,11 @@ impl Session {
         if let Some(kubeconfigs) = asked.kubeconfigs {
             self.kubeconfigs = kubeconfigs;
         }
+        if let Some(context) = asked.guessed_context
+            && let Some(mut hosts) = self.hosts()
+        {
+            hosts.note_other_context(&context);
+        }
         if let Some(saved) = asked.saved {
             match self.clients.contains_key(&process) {
                 true => self.save_for_client(process, &saved),

@@ -67,6 +67,8 @@ pub(super) struct Pending {
     pub(super) file: Option<FileCall>,
     /// The kubeconfig files for later commands.
     pub(super) kubeconfigs: Option<Arc<kubectl::Kubeconfigs>>,
+    /// A name that kubectl has taken for that of this cluster.
+    pub(super) guessed_context: Option<String>,
     /// Files that the program has written.
     pub(super) saved: Option<Arc<[kubectl::SavedFile]>>,
     /// A call that names its path.

@@ -4,7 +4,6 @@
 
 use std::sync::Arc;
 
-use kubectl::Kubeconfigs;
 use serde_json::{Map, Value, json};
 use wavetank_engine::assumption::AssumptionKind;
 
@@ -178,23 +177,7 @@ impl Hosts<'_> {
     }
 
     /// The same for a call of kubectl, as with `--context kind-kind` after `kind create cluster --name dev`.
-    pub(super) fn note_guessed_contexts(&mut self, args: &[String], kubeconfigs: &Kubeconfigs) {
-        let mut previous = "";
-        for arg in args.iter().take_while(|arg| *arg != "--") {
-            let context = match previous {
-                "--context" | "use" | "use-context" => Some(arg.as_str()),
-                _ => arg.strip_prefix("--context="),
-            };
-            if let Some(context) = context
-                && kubeconfigs.is_guessed_context(context)
-            {
-                self.note_other_context(context);
-            }
-            previous = arg;
-        }
-    }
-
-    fn note_other_context(&mut self, context: &str) {
+    pub(in crate::session) fn note_other_context(&mut self, context: &str) {
         if let Some(own) = &self.station.clusters.created
             && own.name_context() != context
         {

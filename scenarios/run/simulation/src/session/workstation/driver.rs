@@ -16,7 +16,7 @@ use super::hosts::Hosts;
 use super::load::{self, Sender};
 use super::network::{Network, Route};
 use super::terminal::TerminalView;
-use super::tools::{self, Done, Next, Rest};
+use super::tools::{self, ContextChange, Done, Next, Rest};
 use super::typed::{Transcript, TypedCommands, terminal_of};
 use super::{ClusterChange, TerminalId, plugins};
 use crate::session::callers::HttpClient;
@@ -296,11 +296,6 @@ impl Session {
                     return self.client_io().reply_to(caller, reply);
                 }
 
-                if matches!(caller, Caller::Program(_)) {
-                    let kubeconfigs = self.kubeconfigs.clone();
-                    self.expect_hosts().note_guessed_contexts(args, &kubeconfigs);
-                }
-
                 let mut words = from_environment(&env, args);
                 words.extend_from_slice(args);
                 // It reads the files of its machine.
@@ -353,11 +348,15 @@ impl Session {
             }
             Next::Configure(change, done) => {
                 let files = Arc::make_mut(&mut self.kubeconfigs);
-                if let Some(namespace) = &change.namespace {
-                    files.write_local_context(&change.name, namespace);
-                }
-                if change.becomes_current {
-                    files.select_context(&change.name);
+                match change {
+                    ContextChange::Write(context) => {
+                        files.write_local_context(&context.name, &context.namespace);
+                        if context.becomes_current {
+                            files.select_context(&context.name);
+                        }
+                    }
+                    ContextChange::Select(name) => files.select_context(&name),
+                    ContextChange::Remove(name) => files.remove_local_context(&name),
                 }
                 let kubeconfigs = self.kubeconfigs.clone();
                 self.expect_hosts().write_kubeconfigs(&kubeconfigs);

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::flags::MINIKUBE;
 use super::table::boxed;
-use super::{ContextChange, Done, Line, Rest, local_images, remote};
+use super::{ContextChange, Done, Line, NewContext, Rest, local_images, remote};
 use crate::session::workstation::Invocation;
 use crate::session::workstation::clusters::{ClusterTool, Clusters, WantedNodes};
 use crate::session::workstation::hosts::Hosts;
@@ -89,16 +89,7 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String], invocation: &Invocatio
         ("stop", _) if line.has(&["all"]) && hosts.find_cluster(TOOL, None).is_none() => {
             Done::printed("🛑  0 node stopped.\n")
         }
-        ("stop", _) => {
-            let count = hosts.world.setup().nodes.len();
-            let nodes = if count == 1 { "node" } else { "nodes" };
-            // The control plane is the last one.
-            let names = (0..count as u32).rev().map(|node| hosts.node_name(node));
-            let stopping: String = names
-                .map(|name| format!("✋  Stopping node \"{name}\"  ...\n🛑  Powering off \"{name}\" via SSH ...\n"))
-                .collect();
-            hosts.power(false).then(Done::printed(format!("{stopping}🛑  {count} {nodes} stopped.\n")))
-        }
+        ("stop", _) => stop(hosts, &profile, &line),
         ("delete", _) => delete(hosts, &profile, &line),
         (verb, what) => Done::Missing(format!("minikube {verb} {what}").trim_end().to_owned()),
     }
@@ -129,8 +120,7 @@ fn select_profile(hosts: &mut Hosts<'_>, name: &str) -> Done {
 }
 
 fn select_context(profile: &str, stdout: String) -> Done {
-    let change = ContextChange { name: profile.to_owned(), namespace: None, becomes_current: true };
-    Done::Configures(change, Box::new(Done::printed(stdout)))
+    Done::Configures(ContextChange::Select(profile.to_owned()), Box::new(Done::printed(stdout)))
 }
 
 /// The first start reports the creation of the cluster, later ones find it.
@@ -159,16 +149,35 @@ fn start(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
     hosts.create_cluster(plan, Box::new(move |hosts| report_start(hosts, context, new)))
 }
 
-fn plan_context(clusters: &mut Clusters, profile: &str, line: &Line, is_new: bool) -> ContextChange {
+fn plan_context(clusters: &mut Clusters, profile: &str, line: &Line, is_new: bool) -> NewContext {
     if is_new || line.has(&["namespace"]) {
         clusters.minikube_namespace = line.value(&["namespace"]).map(str::to_owned);
     }
-    ContextChange {
+    NewContext {
         name: profile.to_owned(),
-        namespace: Some(clusters.minikube_namespace.as_deref().unwrap_or("default").to_owned()),
+        namespace: clusters.minikube_namespace.as_deref().unwrap_or("default").to_owned(),
         // A set-up may have chosen a namespace or a user for the lesson.
         becomes_current: !line.has(&["keep-context"]) && !clusters.has_prepared_cluster(),
     }
+}
+
+/// Models: minikube cmd/minikube/cmd/stop.go (stopProfile).
+fn stop(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
+    let count = hosts.world.setup().nodes.len();
+    let nodes = if count == 1 { "node" } else { "nodes" };
+    // The control plane is the last one.
+    let names = (0..count as u32).rev().map(|node| hosts.node_name(node));
+    let stopping: String = names
+        .map(|name| format!("✋  Stopping node \"{name}\"  ...\n🛑  Powering off \"{name}\" via SSH ...\n"))
+        .collect();
+
+    let mut done = Done::printed(format!("{stopping}🛑  {count} {nodes} stopped.\n"));
+    if !line.has(&["keep-context-active"])
+        && let Some(cluster) = hosts.find_cluster(TOOL, if line.has(&["all"]) { None } else { Some(profile) })
+    {
+        done = Done::Configures(ContextChange::Remove(cluster.name), Box::new(done));
+    }
+    hosts.power(false).then(done)
 }
 
 fn delete(hosts: &mut Hosts<'_>, profile: &str, line: &Line) -> Done {
@@ -194,9 +203,9 @@ fn list_nodes(profile: &str, count: u8) -> WantedNodes {
     WantedNodes { like: "minikube", control_plane: profile.to_owned(), control_planes: 1, is_tainted: false, workers }
 }
 
-fn report_start(hosts: &Hosts<'_>, context: ContextChange, new: bool) -> Done {
+fn report_start(hosts: &Hosts<'_>, context: NewContext, new: bool) -> Done {
     let profile = &context.name;
-    let namespace = context.namespace.as_deref().unwrap_or("default");
+    let namespace = &context.namespace;
     let (runtime, version) = hosts.runtime();
     let (selected, made) = match new {
         true => (
@@ -216,7 +225,7 @@ fn report_start(hosts: &Hosts<'_>, context: ContextChange, new: bool) -> Done {
          image {image}\n🌟  Enabled addons: storage-provisioner, default-storageclass\n🏄  Done! kubectl is now configured to use \
          \"{profile}\" cluster and \"{namespace}\" namespace by default\n"
     );
-    Done::Configures(context, Box::new(Done::Started(Rest { stdout, ..Rest::default() })))
+    Done::Configures(ContextChange::Write(context), Box::new(Done::Started(Rest { stdout, ..Rest::default() })))
 }
 
 fn status(hosts: &Hosts<'_>, profile: &str) -> Done {

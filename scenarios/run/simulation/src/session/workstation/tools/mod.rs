@@ -75,10 +75,15 @@ pub(super) enum Next {
 }
 
 /// What a tool does to the context of its cluster.
-pub(super) struct ContextChange {
+pub(super) enum ContextChange {
+    Write(NewContext),
+    Select(String),
+    Remove(String),
+}
+
+pub(super) struct NewContext {
     pub name: String,
-    /// Set if the context is written anew.
-    pub namespace: Option<String>,
+    pub namespace: String,
     pub becomes_current: bool,
 }
 
