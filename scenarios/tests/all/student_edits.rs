@@ -159,6 +159,8 @@ fn the_commands_around_an_excerpt_decide_what_it_is_about() {
         ("pwd", &(show("Here is another", &write_deployment("new", 2)) + "Note this"), apply),
         (&format!("{create} new.yaml --replicas=2"), "Note this", &format!("kubectl apply -f new.yaml{then}{apply}")),
         ("kubectl apply -f prod\ncd dev", "Edit `web.yaml`", &format!("{here}{then}cd ../prod\n{here}")),
+        (&format!("S=dev\ncd $S && {here} && cd .."), unnamed, &format!("cd $S && {here}")),
+        (&format!("mv dev 'a b'\ncd 'a b' && {here} && cd .."), unnamed, &format!("cd 'a b' && {here}")),
         ("cd prod", unnamed, "cd .. && kubectl apply -f dev/web.yaml"),
         ("pwd", unnamed, "cd prod && ls && cd - && kubectl apply -f dev/web.yaml"),
         (&format!("{create} new.yaml\nmv new.yaml prod\ncd prod"), "Edit `new.yaml`", "kubectl apply -f new.yaml"),

@@ -39,6 +39,10 @@ impl Following {
         let is_apply = applies(text);
         let takes_edits = is_apply || text.contains(" diff ");
         files.retain(|file| takes_edits || file.reach == Reach::Named);
+        // An edit of the wrong file would count as made. A file that the page has made is in no other folder.
+        files.retain(|file| {
+            !file.is_uncertain || self.find_last_write(file).is_some() || !session.has_file(at, &file.path)
+        });
         if files.is_empty() {
             return;
         }

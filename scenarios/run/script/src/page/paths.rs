@@ -18,6 +18,8 @@ pub(super) struct UsedFile {
     /// The same for every spelling of the path.
     pub absolute: String,
     pub reach: Reach,
+    /// Whether the command may read another file than the one at `path`.
+    pub is_uncertain: bool,
 }
 
 impl UsedFile {
@@ -42,18 +44,20 @@ pub(super) struct Walk<'a> {
     at: TerminalId,
     /// Where `cd` has led, from the terminal's directory.
     folder: String,
-    previous_folder: String,
+    previous_folder: Option<String>,
+    /// Whether a `cd` has led to an unknown folder.
+    is_lost: bool,
 }
 
 impl<'a> Walk<'a> {
     pub fn start(session: &'a Session, at: TerminalId) -> Self {
-        Walk { session, at, folder: String::new(), previous_folder: String::new() }
+        Walk { session, at, folder: String::new(), previous_folder: None, is_lost: false }
     }
 
     pub fn locate_file(&self, typed: &str, reach: Reach) -> UsedFile {
         let path = if self.folder.is_empty() { typed.to_owned() } else { join_path(&self.folder, typed) };
         let absolute = kubectl::clean_path(self.session.absolute_path(self.at, &path).as_ref().unwrap_or(&path));
-        UsedFile { typed: typed.to_owned(), path, absolute, reach }
+        UsedFile { typed: typed.to_owned(), path, absolute, reach, is_uncertain: self.is_lost }
     }
 
     pub fn read_file(&self, file: &UsedFile) -> Option<String> {
@@ -92,16 +96,20 @@ impl<'a> Walk<'a> {
 
     /// A folder that is not known yet, as that of `cd $DIR`, counts as the terminal's.
     fn follow_cd(&mut self, command: &str) {
-        let mut words = command.split_whitespace();
-        if words.next() != Some("cd") {
-            return;
-        }
-        let folder = match words.next().unwrap_or("~").trim_matches(['"', '\'']) {
-            "-" => self.previous_folder.clone(),
-            path => join_path(&self.folder, path),
+        let Some(rest) = command.strip_prefix("cd ").or((command == "cd").then_some("~")) else { return };
+        let typed = match rest.trim_start().strip_prefix(['"', '\'']) {
+            Some(quoted) => quoted.split(['"', '\'']).next(),
+            None => rest.split_whitespace().next(),
         };
-        self.previous_folder = std::mem::take(&mut self.folder);
-        if self.session.has_file(self.at, &folder) {
+        let folder = match typed.unwrap_or("~") {
+            "-" => self.previous_folder.clone(),
+            path => Some(join_path(&self.folder, path)),
+        };
+        self.previous_folder = Some(std::mem::take(&mut self.folder));
+        self.is_lost |= !folder.as_ref().is_some_and(|it| it.is_empty() || self.session.has_file(self.at, it));
+        if !self.is_lost
+            && let Some(folder) = folder
+        {
             self.folder = if folder.starts_with('~') { folder } else { kubectl::clean_path(&folder) };
         }
     }
