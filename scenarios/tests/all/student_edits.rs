@@ -161,6 +161,11 @@ fn the_commands_around_an_excerpt_decide_what_it_is_about() {
         ("kubectl apply -f prod\ncd dev", "Edit `web.yaml`", &format!("{here}{then}cd ../prod\n{here}")),
         (&format!("S=dev\ncd $S && {here} && cd .."), unnamed, &format!("cd $S && {here}")),
         (&format!("mv dev 'a b'\ncd 'a b' && {here} && cd .."), unnamed, &format!("cd 'a b' && {here}")),
+        (
+            &format!("cp -r prod ~/two\ncd ~/two\n{here}\ncd $OLDPWD/dev"),
+            "Edit `web.yaml`",
+            &format!("{here}\ncd -\n{here}"),
+        ),
         ("cd prod", unnamed, "cd .. && kubectl apply -f dev/web.yaml"),
         ("pwd", unnamed, "cd prod && ls && cd - && kubectl apply -f dev/web.yaml"),
         (&format!("{create} new.yaml\nmv new.yaml prod\ncd prod"), "Edit `new.yaml`", "kubectl apply -f new.yaml"),

@@ -46,7 +46,7 @@ pub(super) struct Walk<'a> {
     folder: String,
     previous_folder: Option<String>,
     /// Whether a `cd` has led to an unknown folder.
-    is_lost: bool,
+    pub is_lost: bool,
 }
 
 impl<'a> Walk<'a> {

@@ -75,6 +75,7 @@ struct Candidate {
     shared_names: usize,
     /// Whether the file has all of the block already.
     is_quoted: bool,
+    /// Also set if the file only may be among those of the current block of commands.
     is_in_later_block: bool,
 }
 
@@ -124,13 +125,14 @@ impl Following {
         }
         let mut candidates = Vec::from_iter(reading.files.iter().filter_map(weigh));
         let has_same_path = candidates.iter().any(|candidate| candidate.evidence.has_same_path);
-        for (command, file) in list_later_files(&self.run.page.steps, mention, reading) {
-            let is_in_later_block = command.block != reading.command.block;
+        for (command, file) in list_later_files(self, mention, reading) {
+            let is_in_later_block = command.block != reading.command.block || file.is_uncertain;
             if is_in_later_block && !self.is_known_above(block, &file) {
                 continue;
             }
             if let Some(mut candidate) = weigh(&file) {
                 candidate.is_in_later_block = is_in_later_block;
+                candidate.evidence.has_same_path |= file.is_uncertain;
                 // The spelling in a later block must not outweigh the commands right below.
                 candidate.evidence.has_same_path &= has_same_path || !is_in_later_block;
                 candidates.push(candidate);
@@ -228,17 +230,25 @@ impl Following {
 
 /// The other files that are applied before the next block with the mentioned name, each with its first command. Without
 /// a name, any block ends the search.
-fn list_later_files<'a>(steps: &'a [Step], mention: &str, reading: &Reading<'_>) -> Vec<(&'a Command, UsedFile)> {
+fn list_later_files<'a>(
+    following: &'a Following,
+    mention: &str,
+    reading: &Reading<'_>,
+) -> Vec<(&'a Command, UsedFile)> {
     let is_mention = |name: &String| strip_folder(name) == strip_folder(mention);
     let mut walk = reading.walk.clone();
     let mut seen = BTreeSet::from_iter(reading.files.iter().map(|file| file.absolute.clone()));
     let mut later = Vec::new();
-    for step in steps.iter().filter(|step| step.line() > reading.command.line) {
+    for step in following.run.page.steps.iter().filter(|step| step.line() > reading.command.line) {
         match step {
             Step::File { names, .. } if mention.is_empty() || names.iter().any(is_mention) => break,
             Step::Command(command) if command.skip.is_none() => {
                 let mut files = walk.list_files(&command.text, &[]);
                 if applies(&command.text) {
+                    if walk.is_lost {
+                        // After `cd $DIR`, the command may apply any file again.
+                        files.extend(following.last_applies.keys().map(|path| walk.locate_file(path, Reach::Named)));
+                    }
                     files.retain(|file| seen.insert(file.absolute.clone()));
                     later.extend(files.into_iter().map(|file| (command, file)));
                 }
