@@ -73,7 +73,7 @@ fn chart(call: &Call<'_>) -> Fallible<Dynamic> {
     for (name, scene) in &files {
         host.session()?.add_output(name, picture.draw(scene).map_err(Problem::new)?);
         host.charts.push(Chart { file: name.clone(), line: call.place().line, text: scene.description.clone() });
-        host.announce_chart(&name)?;
+        host.announce_chart(name)?;
     }
     Ok(files[0].0.clone().into())
 }
@@ -143,7 +143,7 @@ fn architecture(call: &Call<'_>, request: &Request, file: &str, has_frames: bool
         host.session()?.add_output(name, output.draw(&film, place).map_err(|error| Problem::of(error.diagnostic()))?);
         let text = if has_frames { film.sentences()[place].clone() } else { film.description() };
         host.charts.push(Chart { file: name.clone(), line: call.place().line, text });
-        host.announce_chart(&name)?;
+        host.announce_chart(name)?;
     }
     let mut missing = MissingGlyphs::default();
     output.find_missing_glyphs(&film, &mut missing);

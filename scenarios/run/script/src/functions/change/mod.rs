@@ -70,7 +70,7 @@ fn apply_change(call: &Call<'_>) -> Fallible<Dynamic> {
     let now = host.now();
     host.outline.action_ended(action, now);
     for problem in &problems {
-        host.say_caveat(&problem)?;
+        host.say_caveat(problem)?;
     }
     let secrets = change.provided.iter().filter(|object| object["kind"] == "Secret");
     let secrets = Vec::from_iter(secrets.map(|secret| ::change::manifest::subject(secret).to_string()));
