@@ -425,6 +425,30 @@ fn a_command_that_has_not_done_its_work_is_reported_whatever_its_exit_code() {
 }
 
 #[test]
+fn a_student_waits_for_a_loop_or_a_watch_that_ends_by_itself() {
+    let start = "kubectl run slow --image=busybox -- sh -c 'sleep 120; echo ready; while sleep 5; do date; done'";
+    let later = "kubectl logs slow | grep ready || echo early\nkubectl create configmap late\nsleep 10";
+    let folder = Folder::new("students-end-conditions");
+    let mut answers = String::new();
+    for command in [
+        "while true; do kubectl logs slow | grep -q ready && break; sleep 5; done",
+        "kubectl logs -f slow | grep -q ready",
+        "kubectl logs -f slow | grep -m1 never",
+        "while true; do kubectl get configmaps | grep -q late && break; sleep 5; done",
+        "while true; do kubectl get configmaps | grep -q never && break; sleep 5; done",
+        "while true; do kubectl get configmaps | head -1; sleep 5; done",
+        "watch kubectl get configmap late # in another terminal",
+        "watch kubectl get configmap never",
+    ] {
+        let commands = run(&folder, &format!("```sh\n{start}\n{command}\n{later}\n```\n"));
+        let warnings = folder.run("test lab.md").ends(0).stderr;
+        let warnings = Vec::from_iter(warnings.lines().filter(|line| !line.contains("no output was compared")));
+        answers += &format!("{command}\n  {} {warnings:?}\n", commands.lines().nth_back(3).unwrap());
+    }
+    insta::assert_snapshot!(answers);
+}
+
+#[test]
 fn timeout_ends_a_watch_as_planned_and_a_wait_as_a_failure() {
     let folder = Folder::new("students-timeout");
     let start = "```sh\nkubectl run web --image=nginx:1.27\n";

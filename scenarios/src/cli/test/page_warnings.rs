@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use page::Command;
 use script::PageRun;
-use script::page::{LeftOut, Outcome};
+use script::page::{LeftOut, Outcome, Unfinished};
 
 use super::page::{is_endless_wait, is_judged, is_shown_below_block, name_line};
 
@@ -18,7 +18,9 @@ pub(super) fn list_warnings(run: &PageRun) -> Vec<String> {
         for excerpt in &outcome.unplaced_excerpts {
             warnings.push(format!("{}: {}", name_line(run, excerpt.line), excerpt.describe()));
         }
-        if outcome.unfinished.is_some() && !is_endless_wait(outcome) {
+        if outcome.unfinished == Some(Unfinished::Stopped) {
+            warnings.push(format!("{place}: the command has a condition for its end, but did not end with success"));
+        } else if outcome.unfinished.is_some() && !is_endless_wait(outcome) {
             warnings.push(format!("{place}: the command is still running after 15 minutes"));
         }
         if let Some(code) = find_uncounted_exit(run, number, command, outcome) {
@@ -71,19 +73,21 @@ fn find_uncounted_exit(run: &PageRun, number: usize, command: &Command, outcome:
     if is_hidden || !is_judged(run, number, command, outcome) { outcome.exit } else { None }
 }
 
-/// An error that kubectl has printed in a pipe, a loop or a job, or beside a program that is not simulated. With `||`,
-/// the author expects it.
+/// An error that kubectl has printed in a pipe, a loop, a job or `watch`, or beside a program that is not simulated.
+/// With `||`, the author expects it.
 fn find_uncounted_error<'a>(command: &Command, outcome: &'a Outcome) -> Option<&'a str> {
     let is_job = command.text.trim_end().ends_with('&');
-    let is_counted = outcome.left_out.is_none() && (outcome.exit != Some(0) || command.shown.is_some() && !is_job);
+    let has_own_report = outcome.has_failed() || outcome.unfinished.is_some();
+    let is_counted = outcome.left_out.is_none() && (has_own_report || command.shown.is_some() && !is_job);
     if is_counted || outcome.facts.failures.is_empty() || command.fails || command.text.contains("||") {
         return None;
     }
 
-    // A lesson silences a job to keep the terminal clear, and not because it expects an error.
-    let printed = outcome.facts.remove_notices(&outcome.output);
+    // `watch` may begin before its object exists.
+    let printed = outcome.facts.remove_notices(outcome.screens.last().unwrap_or(&outcome.output));
     let messages = outcome.facts.failures.iter().filter_map(|failure| failure.message.lines().next());
     let mut errors = messages.filter(|message| !outcome.facts.remove_notices(message).is_empty());
+    // A lesson silences a job to keep the terminal clear, and not because it expects an error.
     errors.find(|error| is_job || printed.contains(error)).map(|error| error.trim_end_matches([':', ' ']))
 }
 

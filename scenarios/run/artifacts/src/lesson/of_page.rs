@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use page::expectation;
 use page::{CodeBlock, Comparison, Omission, Page, Step, Untyped};
+use script::page::Unfinished;
 use script::{PageRun, Run, SAVED};
 use simulation::transcript::{Kind, Meaning};
 
@@ -317,7 +318,7 @@ impl Building<'_> {
             (command.output, command.details.lacks_output) = (String::new(), true);
         }
         command.details.facts.clone_from(&outcome.facts);
-        command.details.is_unfinished = outcome.unfinished.is_some();
+        command.details.is_unfinished = outcome.unfinished.is_some_and(|how| how != Unfinished::Stopped);
         command.details.lacks_output |= outcome.lacks_part();
         for excerpt in &outcome.unplaced_excerpts {
             command.details.unplaced_excerpts.push((self.place(excerpt.line), excerpt.clone()));

@@ -158,13 +158,15 @@ pub struct Outcome {
     pub unplaced_excerpts: Vec<UnplacedExcerpt>,
 }
 
-/// A command that has used up its time.
+/// A command that has not come to its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[doc(hidden)]
 pub enum Unfinished {
     /// It waits for a state that has not come.
     Wait,
+    /// It is a loop or a watch with a condition for its end, and that was not met.
+    Stopped,
     /// It may be a server that wavetank does not know as such.
     Other,
 }

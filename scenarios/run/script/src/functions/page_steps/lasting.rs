@@ -46,6 +46,25 @@ pub(crate) fn program_lasts(words: &[String]) -> bool {
     lasts(words, 0)
 }
 
+/// Whether a loop or a watch has a condition for its end, as `while true; do … && break; done` and
+/// `kubectl logs -f web | grep -q ready` have.
+pub(super) fn has_end_condition(text: &str) -> bool {
+    let survey = Survey::of(&["bash", "-c", text]);
+    let mut words = text.split(|c: char| c.is_whitespace() || ";&|()'\"".contains(c));
+    let leaves_loop = words.any(|word| word == "do") && words.any(|word| matches!(word, "break" | "exit"));
+    let mut after_watch = survey.calls.iter().map(list_words).skip_while(|words| !lasts(words, 0));
+    line_lasts(text) && (leaves_loop || after_watch.any(|words| stops_reading(&words)))
+}
+
+/// Whether a program ends before its input does.
+fn stops_reading(words: &[String]) -> bool {
+    let is_limit = |word: &String| match word.strip_prefix("--") {
+        Some(option) => matches!(option.split('=').next(), Some("max-count" | "quiet" | "silent")),
+        None => word.starts_with('-') && word.contains(['m', 'q']),
+    };
+    name(words) == "head" || name(words) == "grep" && words.iter().any(is_limit)
+}
+
 /// Whether a command line is one like `timeout 30s kubectl get pods -w`, which the reader lets run to its end.
 pub(super) fn has_time_limit(text: &str) -> bool {
     text.split_whitespace().next() == Some("timeout") && local_ports(text).is_empty()

@@ -158,6 +158,8 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     let goes_on = wait(call, at, process, &text, command)?;
     if goes_on && !command.fails && borrow(call.host).now() >= deadline {
         outcome.unfinished = Some(if lasting::is_wait(&text) { Unfinished::Wait } else { Unfinished::Other });
+    } else if goes_on && !command.fails && lasting::has_end_condition(&text) {
+        outcome.unfinished = Some(Unfinished::Stopped);
     }
     if text.trim_end().ends_with('&') {
         let soon = borrow(call.host).now().saturating_add(SECOND);
@@ -397,7 +399,7 @@ fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command
     })?;
     let alone = with(call, |following| is_left_alone(&following.run.page, command))?;
     let keeps_running = line_lasts(text) || running.iter().any(|words| program_lasts(words));
-    let is_waited_out = !alone && lasting::has_time_limit(text);
+    let is_waited_out = !alone && lasting::has_time_limit(text) || watching::is_awaited(call, process, text, command)?;
     let lasts = awaited != Some(Awaited::RestOfCommand) && (is_interrupted || keeps_running && !is_waited_out);
     // A program in a container, such as mysql, is typed into by the next commands of the page.
     if awaited == Some(Awaited::Input)

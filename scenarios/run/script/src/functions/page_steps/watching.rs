@@ -6,11 +6,11 @@ use std::ops::Range;
 use kubectl::KubectlError;
 use page::{Command, Directive, Page, Place, Shown, Step};
 use simulation::session::workstation::TerminalId;
-use simulation::session::{Nanos, Session};
+use simulation::session::{Nanos, ProcessId, Session};
 
-use super::lasting::{Attention, has_time_limit, is_planned_timeout, read_attention};
+use super::lasting::{Attention, has_end_condition, has_time_limit, is_planned_timeout, read_attention};
 use super::settle::{Settling, has_changed, is_left_alone, names_another_terminal};
-use super::{LONG_LOOK, LOOK, SECOND, with};
+use super::{COMMAND_TIMEOUT, LONG_LOOK, LOOK, SECOND, with};
 use crate::call::Call;
 use crate::drive::{Test, pass_until, poll};
 use crate::errors::Fallible;
@@ -137,22 +137,42 @@ fn can_go_on(copy: &Session, last_event: u64) -> bool {
 /// its cause has to stay.
 pub(super) fn ends_when_quiet(run: &PageRun, command: &Command, number: usize, output: &str) -> bool {
     let page = &run.page;
-    let above_block = page.commands().take_while(|earlier| earlier.block != command.block).last();
     let earlier = page.commands().enumerate().take(number);
     let mut causes = earlier.filter(|(place, earlier)| earlier.block == command.block || place + 1 == number);
     let follows_cause =
         causes.any(|(place, _)| run.outcomes.get(&place).is_some_and(|it| !it.facts.changes.is_empty()));
 
+    let shows_more = command.shown.as_ref().is_some_and(|shown| shown.text.lines().count() > output.lines().count());
+    let is_watch = read_attention(&command.text) == Some(Attention::Watches);
+    is_watch && follows_cause && !is_kept_open(page, command) && !shows_more
+}
+
+/// Whether the reader waits for a loop or a watch, because its condition will end it. A copy of the cluster shows that.
+/// Otherwise the condition may need a later command.
+pub(super) fn is_awaited(call: &Call<'_>, process: ProcessId, text: &str, command: &Command) -> Fallible<bool> {
+    if !has_end_condition(text) || with(call, |following| is_kept_open(&following.run.page, command))? {
+        return Ok(false);
+    }
+    let mut ahead = borrow(call.host).session()?.clone();
+    let last_event = ahead.world().handled() + MAX_EVENTS_AHEAD;
+    let deadline = ahead.now().saturating_add(COMMAND_TIMEOUT - LOOK);
+    while ahead.poll(process).is_none() && ahead.now() < deadline && can_go_on(&ahead, last_event) {
+        ahead.run_until(ahead.now() + SECOND);
+    }
+    Ok(ahead.poll(process).is_some())
+}
+
+/// Whether the lesson has the reader go on in another terminal while a command runs.
+fn is_kept_open(page: &Page, command: &Command) -> bool {
+    let above_block = page.commands().take_while(|earlier| earlier.block != command.block).last();
     let first_line = above_block.map_or(0, |above| above.end);
-    let next = page.commands().nth(number + 1);
-    let is_kept_open = command.terminal.is_some()
+    let next = page.commands().find(|next| next.line > command.line);
+    command.terminal.is_some()
         || page.plan.is_background(command.line)
         || is_left_alone(page, command)
         || names_another_terminal(page, first_line..command.end)
         || asks_to_keep_open(page, first_line..next.map_or(command.end, |next| next.line))
-        || next.is_some_and(|next| next.interrupts || next.terminal.is_some());
-    let shows_more = command.shown.as_ref().is_some_and(|shown| shown.text.lines().count() > output.lines().count());
-    read_attention(&command.text) == Some(Attention::Watches) && follows_cause && !is_kept_open && !shows_more
+        || next.is_some_and(|next| next.interrupts || next.terminal.is_some())
 }
 
 /// Whether some lines of a page, counted from 0, number the terminals ("Terminal B"), or say "leave this running".
