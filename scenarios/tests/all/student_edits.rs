@@ -229,7 +229,128 @@ fn a_block_that_has_made_a_file_does_not_replace_another_of_its_name() {
 
 #[test]
 fn a_test_warns_of_a_file_directive_that_no_command_reads() {
-    let save = |path: &str| format!("<!-- wavetank: file: {path} -->\n```yaml\n{}\n```\n", write_deployment("web", 1));
+    let save = |path: &str| save_with_directive(path, &write_deployment("web", 1));
     let lesson = format!("{}{}```sh\nkubectl apply -f k8s\n```\n", save("k8s/web.yaml"), save("k9s/other.yaml"));
     insta::assert_snapshot!(run_test("students-unread-directive", &lesson, 0));
+}
+
+fn save_with_directive(path: &str, manifest: &str) -> String {
+    format!("<!-- wavetank: file: {path} -->\n```yaml\n{manifest}\n```\n")
+}
+
+#[test]
+fn an_excerpt_that_also_fits_a_new_object_is_a_question() {
+    let apply = "kubectl apply -f dev";
+    let generate = "kubectl create deployment new --image=redis:7 --dry-run=client -o yaml";
+    let unnamed = show("Change this", "replicas: 2");
+    let new_file = save_with_directive("dev/new.yaml", &write_deployment("new", 1));
+    let with_name = show("Change this", "containers: [{name: dev, image: 'nginx:1.27'}]");
+
+    let folder = write_two_stages("students-new-rivals");
+    let mut answers = String::new();
+    for (name, edit, below) in [
+        ("generated in the same line", &unnamed, format!("{generate} > dev/new.yaml && {apply}")),
+        ("piped before", &unnamed, format!("{generate} | kubectl apply -f -\n{apply}")),
+        ("copied afterwards", &unnamed, format!("{apply}\ncp prod/web.yaml dev/new.yaml\n{apply}")),
+        ("a directive", &format!("{new_file}{unnamed}"), apply.to_owned()),
+        ("a directive, and a container's name", &format!("{new_file}{with_name}"), apply.to_owned()),
+        ("in a later block", &unnamed, format!("{apply}\n```\nThen:\n```sh\nkubectl apply -f prod")),
+    ] {
+        answers += &format!("{name}\n  {}", try_edit(&folder, apply, edit, &below));
+    }
+    insta::assert_snapshot!(answers);
+}
+
+#[test]
+fn a_block_below_several_editors_goes_to_one_file() {
+    let apply = "kubectl apply -f dev -f prod";
+    let both = "vi dev/web.yaml\nvi prod/web.yaml";
+    let image = |name: &str, tag: &str| format!("containers: [{{name: {name}, image: 'nginx:{tag}'}}]");
+
+    let folder = write_two_stages("students-editors");
+    let mut answers = String::new();
+    for (editors, first, second) in [
+        (both, "replicas: 2".to_owned(), "replicas: 3".to_owned()),
+        (both, image("prod", "1.28"), image("dev", "1.27")),
+        (both, write_deployment("prod", 3), write_deployment("dev", 2)),
+        ("vi dev/service.yaml prod/web.yaml", "replicas: 3".to_owned(), "type: NodePort".to_owned()),
+        ("vi dev/a.yaml; vi dev/b.yaml", write_deployment("a", 2), write_deployment("b", 3)),
+    ] {
+        let edit = show("First", &first) + &*show("Second", &second);
+        answers += &format!("{editors:?}\n  {}", try_edit(&folder, &format!("{apply}\n{editors}"), &edit, apply));
+    }
+    insta::assert_snapshot!(answers);
+}
+
+#[test]
+fn a_block_restores_a_file_only_if_the_file_has_changed_above_it() {
+    let apply = "kubectl apply -f dev";
+    let change = "sed -i 's/replicas: 1/replicas: 2/' dev/web.yaml";
+    let directive = save_with_directive("dev/web.yaml", &write_deployment("dev", 1));
+    let original = show("Here is `dev/web.yaml`", &write_deployment("dev", 1));
+    let folder = write_two_stages("students-restore");
+
+    assert_eq!(try_edit(&folder, "rm dev/web.yaml", &directive, apply), "1 nginx:1.26 []\n");
+    assert_eq!(try_edit(&folder, &format!("{change}\n{apply}"), &original, apply), "1 nginx:1.26 []\n");
+    assert_eq!(try_edit(&folder, apply, &original, &format!("{change}\n{apply}")), "2 nginx:1.26 []\n");
+}
+
+#[test]
+fn a_generated_file_keeps_its_edit_when_it_is_read_again() {
+    let generate = "kubectl create deployment new --image=redis:7 --dry-run=client -o yaml > dev/new.yaml";
+    let twice = "cat dev/new.yaml\nkubectl apply -f dev/new.yaml";
+    let edit = show("Edit `dev/new.yaml`", "replicas: 2");
+    assert_eq!(try_edit(&write_two_stages("students-read-again"), generate, &edit, twice), "2 redis:7 []\n");
+}
+
+#[test]
+fn a_block_above_a_command_that_changes_the_file_undoes_nothing_unasked() {
+    let apply = "kubectl apply -f dev";
+    let change = format!("sed -i 's/nginx:1.26/&-alpine/' dev/web.yaml\n{apply}\n{apply}");
+    let folder = write_two_stages("students-rewrites");
+    let mut answers = String::new();
+    for text in ["See `dev/web.yaml`", "See this"] {
+        for excerpt in ["image: nginx:1.26", "image: nginx:1.26-alpine", "replicas: 2"] {
+            answers += &format!("{text}: {excerpt}\n  {}", try_edit(&folder, apply, &show(text, excerpt), &change));
+        }
+    }
+    insta::assert_snapshot!(answers);
+}
+
+#[test]
+fn excerpts_are_made_in_the_order_of_the_page_and_a_quote_stays_a_quote() {
+    let apply = "kubectl apply -f dev";
+    let folder = write_two_stages("students-order");
+    let try_blocks =
+        |first: String, second: String| try_edit(&folder, apply, &(first + &*second), &format!("{apply}\n{apply}"));
+    let named = |excerpt: &str| show("In `dev/web.yaml`", excerpt);
+
+    assert_eq!(try_blocks(show("Set", "replicas: 2"), named("image: redis:7")), "2 redis:7 []\n");
+    assert_eq!(try_blocks(named("replicas: 2"), show("Instead of", "replicas: 1")), "2 nginx:1.26 []\n");
+    assert_eq!(try_blocks(named("replicas: 2"), named("replicas: 1")), "2 nginx:1.26 []\n");
+}
+
+#[test]
+fn a_command_between_an_edit_and_its_apply_sees_the_edit() {
+    let apply = "kubectl apply -f dev";
+    let folder = write_two_stages("students-previews");
+    let mut answers = String::new();
+    for (look, below) in [("dev/web.yaml", apply), ("dev/*.yaml", apply), ("dev/web.yaml", "echo no apply")] {
+        let edit = show("Change this", "replicas: 2");
+        answers += &run(&folder, &format!("```sh\n{apply}\n```\n{edit}```sh\ngrep replicas {look}\n{below}\n```\n"));
+    }
+    insta::assert_snapshot!(answers);
+}
+
+#[test]
+fn a_new_manifest_goes_to_the_file_that_the_page_gives_it() {
+    let apply = "kubectl apply -f new";
+    let folder = Folder::new("students-new-files");
+    let typed = show("Type", &write_deployment("a", 2));
+    let saved = show("Save this as `new/b.yaml`", &write_deployment("b", 3));
+    let tee = format!("cat <<EOF | tee new/b.yaml\n{}\nEOF\n{apply}", write_deployment("b", 3));
+
+    let open = "mkdir new\nvi new/a.yaml";
+    assert_eq!(try_edit(&folder, open, &format!("{typed}{saved}"), apply), "2 3 nginx:1.26 nginx:1.26 []\n");
+    assert_eq!(try_edit(&folder, open, &typed, &tee), "2 3 nginx:1.26 nginx:1.26 []\n");
 }

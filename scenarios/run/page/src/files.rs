@@ -27,6 +27,14 @@ pub(crate) fn saves(line: &str) -> bool {
     ["call", "copy", "name", "put", "sav", "stor", "writ"].iter().any(|word| line.contains(word))
 }
 
+/// A line without a last sentence such as "Save this as `api.yaml`:", which is about the next block.
+pub(crate) fn strip_introduction(line: &str) -> &str {
+    if !line.trim_end().ends_with(':') {
+        return line;
+    }
+    line.rsplit_once(". ").map_or("", |(earlier, _)| earlier)
+}
+
 /// The ends of the names of programs in a language.
 pub(crate) fn source_endings(language: &str) -> &'static [&'static str] {
     match language {

@@ -226,7 +226,12 @@ fn names(reading: &Reading<'_>, number: usize, endings: &'static [&str]) -> Vec<
     let below = block.close + 1..before_next.min(block.close + 1 + files::BELOW);
     let comments = block.content.iter().take(2).take_while(|line| line.starts_with(['#', '/'])).copied();
     let above = above.map(|number| outline.lines.get(number));
-    let below = below.map(|number| outline.lines.get(number)).filter(|line| files::saves(line));
+    let is_above_yaml = outline.blocks.get(number + 1).is_some_and(|next| matches!(&*next.language, "yaml" | "yml"));
+    let below = below.map(|number| {
+        let line = outline.lines.get(number);
+        if is_above_yaml && number + 2 >= before_next { files::strip_introduction(line) } else { line }
+    });
+    let below = below.filter(|line| files::saves(line));
     let mut names: Vec<String> = Vec::new();
     for name in comments.chain(above).chain(below).flat_map(|line| files::names_ending(line, endings)) {
         if !names.iter().any(|known| known == name) {

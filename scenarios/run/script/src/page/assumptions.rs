@@ -6,6 +6,7 @@ use simulation::session::Session;
 
 use super::paths::UsedFile;
 use super::targets::Block;
+use super::unplaced::{Obstacle, UnplacedExcerpt};
 use super::{Following, nodes};
 
 impl Following {
@@ -47,8 +48,11 @@ impl Following {
     /// Notes that a file has got what the page shows in a line: an assumption, unless a directive names the file.
     pub(super) fn note_saved(&mut self, file: &UsedFile, line: usize, assumption: LessonAssumption) {
         let is_new = self.saved.insert(file.absolute.clone(), line).is_none();
-        if let Some(block) = self.run.page.steps.iter().filter_map(Block::of).find(|block| block.line == line) {
+        if let Some(block) = Block::find(&self.run.page, line) {
             self.targets.assign_block(block, file);
+        }
+        if let Some(rewrite) = self.rewrites.find_first_below(file, line) {
+            self.unplaced.push(UnplacedExcerpt::new(line, file, Obstacle::Rewrite(self.place(rewrite.line))));
         }
         self.used.insert(line);
         let is_named = |step: &Step| matches!(step, Step::File { line: at, named: true, .. } if *at == line);

@@ -1,7 +1,5 @@
-//! Files that a page has the reader change in an editor: below `vi pod.yaml` it shows the file, or the part that
-//! changes. A manifest that `--dry-run` has written may be completed without naming an editor.
-
-use std::ops::Range;
+//! The edits that a page shows as excerpts, or as the new text of a file that a command has written. A manifest that
+//! `--dry-run` has written may be completed without naming its file.
 
 use page::Step;
 use simulation::assumptions::LessonAssumption;
@@ -12,19 +10,8 @@ use super::Following;
 use super::excerpts::{Placement, is_ellipsis, place_excerpt};
 use super::manifests::applies;
 use super::paths::{UsedFile, is_name_of, strip_folder};
+use super::targets::Block;
 use super::unplaced::{Obstacle, UnplacedExcerpt};
-
-const EDITORS: [&str; 8] = ["code", "emacs", "gedit", "nano", "nvim", "subl", "vi", "vim"];
-
-/// The file that a command opens in an editor.
-pub(super) fn opened(text: &str) -> Option<&str> {
-    text.lines().next()?.split(" #").next()?.split(['&', ';']).find_map(|command| {
-        let mut words = command.split_whitespace().filter(|word| *word != "sudo");
-        let editor = words.next()?;
-        let file = words.find(|word| !word.starts_with(['-', '+']))?;
-        EDITORS.contains(&editor).then_some(file)
-    })
-}
 
 /// A file that a command has written.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -39,7 +26,7 @@ pub(super) struct Written {
 pub(super) fn written(text: &str, line: usize) -> Option<(String, Written)> {
     let (before, file) = text.lines().next()?.rsplit_once('>')?;
     let file = file.trim().trim_start_matches("./");
-    let plain = !before.ends_with('>') && !file.is_empty() && !file.contains([' ', '$', '<', '"', '\'', '/', '&', '|']);
+    let plain = !before.ends_with('>') && !file.is_empty() && !file.contains([' ', '$', '<', '"', '\'', '&', '|']);
     plain.then(|| (file.to_owned(), Written { line, generated: before.contains("--dry-run") }))
 }
 
@@ -87,8 +74,9 @@ impl Following {
         let Some(written) = self.written.get(&file.absolute).copied() else { return false };
         let old = session.read_file(at, path).filter(|_| written.generated);
         let object = old.and_then(|text| subject(&text));
+        let since = self.find_last_write(file);
         let shown = self.run.page.steps.iter().rev().find_map(|step| match step {
-            Step::File { line: at, names, example: None, text, .. } if (written.line..line).contains(at) => {
+            Step::File { line: at, names, example: None, text, .. } if since < Some(*at) && *at < line => {
                 let named = names.iter().any(|it| is_name_of(it, &file.absolute));
                 let whole = || object.is_some() && subject(text) == object;
                 ((named || whole()) && !self.is_for_other_file(step, file)).then(|| (*at, text.clone()))
@@ -102,17 +90,17 @@ impl Following {
         true
     }
 
-    /// Makes the changes in a manifest that the page shows as excerpts with its name. False if the latest block with
-    /// the name is no excerpt. One whose fields have no place in the manifest changes nothing. A file of the project
-    /// takes only the excerpts below `first_use`.
-    pub(super) fn save_excerpts(
+    /// Returns the lines of the excerpts with the name of a manifest, and saves the whole text above them. Does nothing
+    /// if the latest block with the name is no excerpt. A file of the project takes only the excerpts below
+    /// `first_use`, the line of the first command that has read it; `None` if this command applies nothing.
+    pub(super) fn prepare_named_excerpts(
         &mut self,
         session: &mut Session,
         at: TerminalId,
         file: &UsedFile,
         line: usize,
         first_use: Option<usize>,
-    ) -> bool {
+    ) -> Vec<usize> {
         let page = self.run.page.clone();
         let path = &file.path;
         let exists = session.has_file(at, path);
@@ -130,7 +118,8 @@ impl Following {
         for step in page.steps.iter().filter(|step| since < Some(step.line()) && step.line() < line) {
             let Step::File { line, names, example: None, text, named, .. } = step else { continue };
             if names.iter().any(is_same_file) && !(exists && self.is_for_other_file(step, file)) {
-                shown.push((*line, text, *named || is_whole(text)));
+                let is_quote = self.quotes.contains(&(*line, file.absolute.clone()));
+                shown.push((*line, text, *named || is_whole(text) && !is_quote));
             }
         }
         let whole = shown.iter().rposition(|(.., is_whole)| *is_whole);
@@ -141,61 +130,71 @@ impl Following {
             Some(whole) => Some(shown[whole].1.clone()),
             None => session.read_file(at, path),
         };
-        let Some(mut text) = old.filter(|old| is_whole(old)) else { return false };
+        let Some(text) = old.filter(|old| is_whole(old)) else { return Vec::new() };
         if let Some(whole) = whole {
+            session.save_file(at, path, text.into_bytes());
             self.note_saved(file, shown[whole].0, LessonAssumption::FileContent);
         }
-        let unedited = text.clone();
-        for (shown_at, excerpt, _) in excerpts {
-            if !self.take_quote(&unedited, *shown_at, excerpt)
-                && let Some(new) = self.edit_manifest(file, &text, *shown_at, excerpt)
+        excerpts.iter().map(|(line, ..)| *line).collect()
+    }
+
+    /// The lines of the free excerpts without a name between the last apply of a file and a line.
+    pub(super) fn list_unnamed_excerpts(&self, file: &UsedFile, line: usize) -> Vec<usize> {
+        let Some(&last_apply) = self.last_applies.get(&file.absolute) else { return Vec::new() };
+        let mut lines = Vec::new();
+        for step in self.run.page.steps.iter().filter(|step| (last_apply..line).contains(&step.line())) {
+            if let Some(block) = Block::of(step)
+                && block.names.is_empty()
+                && !is_whole(block.text)
+                && !self.is_for_other_file(step, file)
+                && !self.used.contains(&block.line)
             {
+                lines.push(block.line);
+            }
+        }
+        lines
+    }
+
+    /// Puts the excerpts in some lines into a manifest, in the order of the page.
+    pub(super) fn save_excerpts(&mut self, session: &mut Session, at: TerminalId, file: &UsedFile, lines: &[usize]) {
+        if lines.is_empty() {
+            return;
+        }
+        let Some(unedited) = session.read_file(at, &file.path).filter(|old| is_whole(old)) else { return };
+        let page = self.run.page.clone();
+        let since = self.find_last_write(file);
+        let mut text = unedited.clone();
+        for block in page.steps.iter().filter_map(Block::of) {
+            if Some(block.line) <= since || !lines.contains(&block.line) {
+                continue;
+            }
+            if self.is_quote_of(block, file, &unedited) {
+                self.note_quote(file, block.line);
+            } else if let Some(new) = self.edit_manifest(file, &text, block.line, block.text) {
                 text = new;
             }
         }
-        session.save_file(at, path, text.into_bytes());
-        true
-    }
-
-    /// Makes the changes that the page shows without a name in the `lines` between two applies of a file.
-    pub(super) fn save_unnamed_excerpts(
-        &mut self,
-        session: &mut Session,
-        at: TerminalId,
-        file: &UsedFile,
-        lines: Range<usize>,
-    ) {
-        let page = self.run.page.clone();
-        let path = &file.path;
-        let mut unedited = None;
-        for step in page.steps.iter().filter(|step| lines.contains(&step.line())) {
-            let Step::File { line, names, example: None, text, .. } = step else { continue };
-            let is_newer = self.find_last_write(file) < Some(*line);
-            if names.is_empty()
-                && !self.is_for_other_file(step, file)
-                && is_newer
-                && !is_whole(text)
-                && !self.used.contains(line)
-                && let Some(old) = session.read_file(at, path).filter(|old| is_whole(old))
-                && !self.take_quote(unedited.get_or_insert_with(|| old.clone()), *line, text)
-                && let Some(new) = self.edit_manifest(file, &old, *line, text)
-            {
-                session.save_file(at, path, new.into_bytes());
-            }
+        if text != unedited {
+            session.save_file(at, &file.path, text.into_bytes());
         }
     }
 
-    /// Whether an excerpt shows a file as it was before its edits, as below "instead of this". It undoes none of them.
-    fn take_quote(&mut self, unedited: &str, line: usize, excerpt: &str) -> bool {
-        let is_quote = place_excerpt(unedited, excerpt) == Placement::Quoted;
-        if is_quote {
-            self.used.insert(line);
-        }
-        is_quote
+    /// Whether an excerpt shows a file as it was before its edits, as below "instead of this" or above `sed -i`. Such
+    /// an excerpt undoes none of the edits.
+    pub(super) fn is_quote_of(&self, block: Block<'_>, file: &UsedFile, unedited: &str) -> bool {
+        let is_part_of = |content: &str| place_excerpt(content, block.text) == Placement::Quoted;
+        self.quotes.contains(&(block.line, file.absolute.clone()))
+            || is_part_of(unedited)
+            || self.rewrites.find_first_below(file, block.line).is_some_and(|it| is_part_of(&it.old_content))
+    }
+
+    fn note_quote(&mut self, file: &UsedFile, line: usize) {
+        self.used.insert(line);
+        self.quotes.insert((line, file.absolute.clone()));
     }
 
     /// A manifest with the excerpt in a line of the page; `None` if that changes nothing.
-    fn edit_manifest(&mut self, file: &UsedFile, old: &str, line: usize, excerpt: &str) -> Option<String> {
+    pub(super) fn edit_manifest(&mut self, file: &UsedFile, old: &str, line: usize, excerpt: &str) -> Option<String> {
         match place_excerpt(old, excerpt) {
             Placement::Changed(new) => {
                 self.note_saved(file, line, LessonAssumption::FileEdit);
@@ -209,7 +208,7 @@ impl Following {
                 let current_command = self.run.outcomes.last_key_value().map_or(0, |(last, _)| last + 1);
                 self.misfits.push((current_command, excerpt));
             }
-            Placement::Quoted => drop(self.used.insert(line)),
+            Placement::Quoted => self.note_quote(file, line),
             Placement::Ambiguous | Placement::None => {}
         }
         None
@@ -228,29 +227,6 @@ impl Following {
                 outcome.unplaced_excerpts.push(excerpt);
             }
         }
-    }
-
-    /// Writes what the page shows for a file since it was opened in an editor. False if it shows nothing.
-    pub(super) fn save_edited(&mut self, session: &mut Session, at: TerminalId, file: &UsedFile, line: usize) -> bool {
-        let Some(opened) = self.edited.remove(&file.absolute) else { return false };
-        let path = &file.path;
-        let shown = self.run.page.steps.iter().find_map(|step| match step {
-            Step::File { line: at, names, example: None, text, .. } if (opened..line).contains(at) => {
-                let own = names.is_empty() || names.iter().any(|it| strip_folder(it) == strip_folder(path));
-                own.then(|| (*at, text.clone()))
-            }
-            _ => None,
-        });
-        let Some((shown_at, text)) = shown else { return false };
-        let content = if is_whole(&text) {
-            self.note_saved(file, shown_at, LessonAssumption::FileEdit);
-            Some(text)
-        } else {
-            session.read_file(at, path).and_then(|old| self.edit_manifest(file, &old, shown_at, &text))
-        };
-        let Some(content) = content else { return false };
-        session.save_file(at, path, content.into_bytes());
-        true
     }
 }
 
@@ -278,13 +254,6 @@ pub(super) fn is_whole(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn editors_name_their_file() {
-        assert_eq!(opened("sudo vi -n pod.yaml # and save"), Some("pod.yaml"));
-        assert_eq!(opened("cd /tmp && nano pod.yaml; ls"), Some("pod.yaml"));
-        assert_eq!((opened("vi"), opened("cat pod.yaml")), (None, None));
-    }
 
     #[test]
     fn commands_write_files() {

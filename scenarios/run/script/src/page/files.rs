@@ -7,29 +7,42 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
-use super::edits::{can_be_read, opened, written};
+use super::editors::{Edited, Editor, list_opened_paths};
+use super::edits::{can_be_read, is_whole, written};
 use super::manifests::applies;
-use super::paths::{Reach, UsedFile, Walk, is_name_of, strip_folder};
+use super::paths::{Reach, UsedFile, Walk, is_manifest_path, is_name_of, strip_folder};
 use super::targets::{Block, Reading};
+use super::unsimulated;
 
 /// Maximum number of lines between a manifest without a name and the command that uses it.
 const NEAR: usize = 30;
 
 impl Following {
-    /// Saves the files that a command names, as the page shows them above it.
+    /// Saves the files that a command reads, as the page shows them above it.
     pub fn save_files(&mut self, session: &mut Session, at: TerminalId, text: &str, command: &Command) {
+        self.rewrites.note_changes(session, at);
+        self.recheck_versions(session, at, command.line);
+        self.save_named_files(session, at, text, command);
+        if !applies(text) && list_opened_paths(text).is_empty() {
+            self.save_for_preview(session, at, text, command);
+        }
+        self.rewrites.watch_files(session, at, self.list_files_to_edit(command.line), command.line);
+    }
+
+    fn save_named_files(&mut self, session: &mut Session, at: TerminalId, text: &str, command: &Command) {
         let line = command.line;
         let page = self.run.page.clone();
         let mut walk = Walk::start(session, at);
         let mut files = walk.list_files(text, &self.list_planned_paths(&page.steps, line));
-        if let Some(path) = opened(text) {
-            let edited = walk.locate_file(path, Reach::Named).absolute;
-            files.retain(|file| file.absolute != edited);
-            self.edited.insert(edited, line);
-            // Other commands of the line may need their files.
-            if !text.contains(['&', ';']) {
-                return;
-            }
+        let opened = list_opened_paths(text);
+        for path in &opened {
+            let file = walk.locate_file(path, Reach::Named);
+            files.retain(|other| other.absolute != file.absolute);
+            self.editors.insert(file.absolute.clone(), Editor { line, block: command.block, file });
+        }
+        // Other commands of the line may need their files.
+        if !opened.is_empty() && !text.contains(['&', ';']) {
+            return;
         }
         if let Some((path, written)) = written(text, line) {
             self.written.insert(walk.locate_file(&path, Reach::Named).absolute, written);
@@ -54,30 +67,16 @@ impl Following {
                 }
             }
         }
-        self.choose_targets(&Reading { command, files: &files, takes_edits, walk: &walk });
+        self.choose_targets(&Reading { command, files: &files, takes_edits, walk: &walk }, line);
 
-        let above = page.steps.iter().filter_map(Block::of).filter(|block| block.line < line);
-        let names = Vec::from_iter(above.flat_map(|block| block.names));
         for file in &files {
-            let is_mentioned = file.reach == Reach::Named
-                || self.edited.contains_key(&file.absolute)
-                || names.iter().any(|name| is_name_of(name, &file.absolute));
-            if is_mentioned {
-                let first_use = takes_edits.then(|| self.first_uses[&file.absolute]);
-                self.save_file(session, at, file, text, line, first_use);
-            }
+            self.update_file(session, at, file, text, line, takes_edits);
         }
         for file in &files {
-            if takes_edits
-                && file.reach != Reach::KustomizedFolder
-                && let Some(&previous) = self.last_applies.get(&file.absolute)
-            {
-                self.save_unnamed_excerpts(session, at, file, previous..line);
-            }
             if is_apply {
                 self.last_applies.insert(file.absolute.clone(), line);
             }
-            self.compare_versions(session, at, &file.path);
+            self.compare_versions(session, at, file, line);
         }
     }
 
@@ -95,41 +94,75 @@ impl Following {
         }
     }
 
-    /// The paths of the `file` directives above a line that are still to be saved.
-    fn list_planned_paths<'a>(&self, steps: &'a [Step], line: usize) -> Vec<&'a str> {
-        let mut paths = Vec::new();
-        for step in steps.iter().filter(|step| step.line() < line) {
-            if let Step::File { line, names, named: true, example: None, .. } = step
-                && !self.used.contains(line)
-            {
-                paths.extend(names.first().map(String::as_str));
+    /// The paths above a line that are still to be saved: those of editors, of `file` directives, and of whole
+    /// manifests with one name. Such a name tells nothing about the folder of a later `cd`.
+    fn list_planned_paths<'a>(&'a self, steps: &'a [Step], line: usize) -> Vec<&'a str> {
+        let mut paths = Vec::from_iter(self.editors.keys().map(String::as_str));
+        let mut is_above_cd = false;
+        for step in steps.iter().rev().filter(|step| step.line() <= line && !self.used.contains(&step.line())) {
+            match step {
+                Step::Command(command) => is_above_cd |= command.text.split([' ', '(', ';']).any(|word| word == "cd"),
+                Step::File { names, named: true, example: None, .. } => paths.extend(names.first().map(String::as_str)),
+                Step::File { names, text, example: None, .. } if is_whole(text) => {
+                    if let [name] = &names[..]
+                        && (name.contains('/') || !is_above_cd && self.elsewhere(name).is_none())
+                    {
+                        paths.push(name);
+                    }
+                }
+                _ => {}
             }
         }
         paths
     }
 
-    /// `first_use` is the line of the first command that has read the file; `None` if this `command` applies nothing.
-    fn save_file(
+    /// Gives a file its latest whole text above a line, and then the excerpts below that text.
+    pub(super) fn update_file(
         &mut self,
         session: &mut Session,
         at: TerminalId,
         file: &UsedFile,
         command: &str,
         line: usize,
-        first_use: Option<usize>,
+        takes_edits: bool,
     ) {
-        if self.save_edited(session, at, file, line)
-            || self.save_excerpts(session, at, file, line, first_use)
-            || self.save_replaced(session, at, file, line)
-            || self.save_version(session, at, file, line, first_use)
-        {
-            return;
+        let mut excerpts = Vec::new();
+        if self.is_mentioned(file, line) {
+            let first_use = takes_edits.then(|| self.first_uses[&file.absolute]);
+            let edited = self.save_edited(session, at, file, line);
+            excerpts = self.prepare_named_excerpts(session, at, file, line, first_use);
+            if excerpts.is_empty()
+                && edited != Edited::Saved
+                && !self.save_replaced(session, at, file, line)
+                && !self.save_version(session, at, file, line, first_use)
+            {
+                self.save_shown(session, at, file, command, line);
+            }
+            if let Edited::Excerpt(line) = edited {
+                excerpts.push(line);
+            }
         }
+        if takes_edits && file.reach != Reach::KustomizedFolder {
+            excerpts.extend(self.list_unnamed_excerpts(file, line));
+        }
+        self.save_excerpts(session, at, file, &excerpts);
+    }
+
+    fn is_mentioned(&self, file: &UsedFile, line: usize) -> bool {
+        let above = self.run.page.steps.iter().filter_map(Block::of).filter(|block| block.line < line);
+        file.reach == Reach::Named
+            || self.editors.contains_key(&file.absolute)
+            || above.flat_map(|block| block.names).any(|name| is_name_of(name, &file.absolute))
+    }
+
+    /// Saves a file that is missing, or that an earlier block has made.
+    fn save_shown(&mut self, session: &mut Session, at: TerminalId, file: &UsedFile, command: &str, line: usize) {
         let path = &file.path;
         let shown = self.shown(file, line, session, at).filter(|(_, content)| can_be_read(command, content));
-        let is_older =
-            self.saved.get(&file.absolute).zip(shown.as_ref()).is_some_and(|(saved, (line, _))| line > saved);
-        if session.has_file(at, path) && !is_older {
+        let is_older = self.saved.contains_key(&file.absolute)
+            && shown.as_ref().is_some_and(|(line, _)| Some(*line) > self.find_last_write(file));
+        let is_needed = if session.has_file(at, path) { is_older } else { !creates_file(command, file) };
+        if !is_needed {
             return;
         }
         if let Some((line, content)) = shown {
@@ -194,10 +227,10 @@ impl Following {
         if let Some((line, _, example, text)) = named {
             return Some((line, content(example, text)?));
         }
-        if ![".yaml", ".yml", ".json"].iter().any(|ending| path.ends_with(ending)) {
+        if !is_manifest_path(path) {
             return None;
         }
-        let manifest = |text: &str| text.contains("apiVersion:") && text.contains("kind:");
+        let manifest = |text: &str| is_whole(text) || !exists && text.contains("apiVersion:") && text.contains("kind:");
         let taken = |line: usize| self.saved.iter().any(|(saved, at)| *at == line && !is_name_of(path, saved));
         let (line, _, example, text) = files().find(|(line, names, example, text)| {
             let near = before - line <= NEAR + text.lines().count();
@@ -215,4 +248,12 @@ impl Following {
         let below = || path.split_once('/').and_then(|(_, rest)| self.project.iter().find(|it| *it == rest));
         whole.or_else(below).cloned()
     }
+}
+
+/// Whether a command names a file only to write all of it, as `tee` and `cp` do.
+fn creates_file(command: &str, file: &UsedFile) -> bool {
+    let line = command.lines().next().unwrap_or(command);
+    let is_written = unsimulated::written(line).into_iter().any(|path| file.is_typed_as(path));
+    let uses = line.split_whitespace().filter(|word| file.is_typed_as(word)).count();
+    is_written && uses == 1 && !line.contains(['&', ';']) && !line.contains("tee -")
 }

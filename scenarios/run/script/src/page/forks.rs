@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use simulation::session::ProcessId;
 use simulation::session::workstation::TerminalId;
 
+use super::editors::Editor;
 use super::edits::Written;
+use super::rewrites::Rewrites;
 use super::unsimulated::Unsimulated;
 use super::{Following, Open};
 
@@ -29,8 +31,9 @@ pub(crate) struct Knowledge {
     printed: usize,
     names: Vec<(String, String)>,
     saved: BTreeMap<String, usize>,
-    edited: BTreeMap<String, usize>,
+    editors: BTreeMap<String, Editor>,
     written: BTreeMap<String, Written>,
+    rewrites: Rewrites,
     unsimulated: Unsimulated,
     last_applies: BTreeMap<String, usize>,
     typed: BTreeMap<ProcessId, usize>,
@@ -57,8 +60,9 @@ impl Following {
             printed: self.printed.len(),
             names: self.names.clone(),
             saved: self.saved.clone(),
-            edited: self.edited.clone(),
+            editors: self.editors.clone(),
             written: self.written.clone(),
+            rewrites: self.rewrites.clone(),
             unsimulated: self.unsimulated.clone(),
             last_applies: self.last_applies.clone(),
             typed: std::mem::take(&mut self.typed),
@@ -74,8 +78,9 @@ impl Following {
         self.printed.truncate(before.printed);
         self.names = before.names;
         self.saved = before.saved;
-        self.edited = before.edited;
+        self.editors = before.editors;
         self.written = before.written;
+        self.rewrites = before.rewrites;
         self.unsimulated = before.unsimulated;
         self.last_applies = before.last_applies;
         self.typed = before.typed;

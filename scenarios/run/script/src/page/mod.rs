@@ -9,8 +9,10 @@
 //! * `blanks` – placeholders that their command explains; `readable` – outputs as text.
 //! * `compared` – the outputs that the page shows, beside those of the run.
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
-//! * `files` – the files that commands name and the page only shows; `edits` – what the page has changed in an editor.
+//! * `files` – the files that commands name and the page only shows; `edits` – what the page changes in them.
+//! * `editors` – the files that the page opens in an editor.
 //! * `paths` – the files that a command reads; `targets` – which of them a block is for.
+//! * `previews` – commands that read a file between a block and its apply; `rewrites` – those that change it.
 //! * `subjects` – what else than those files an excerpt may be about.
 //! * `excerpts` – where a part of a manifest belongs; `unplaced` – the edits about which the author is asked.
 //! * `versions` – blocks that show a file which is there already.
@@ -30,6 +32,7 @@ mod course;
 #[cfg(test)]
 mod course_tests;
 mod desk;
+mod editors;
 mod edits;
 mod excerpts;
 mod files;
@@ -47,10 +50,12 @@ mod names;
 mod node_tests;
 mod nodes;
 mod paths;
+mod previews;
 mod readable;
 #[cfg(test)]
 mod reader_tests;
 mod report;
+mod rewrites;
 mod source;
 mod subjects;
 mod targets;
@@ -234,6 +239,8 @@ pub(super) struct Following {
     used: BTreeSet<usize>,
     /// Lines of the blocks whose file a command has read with other content, with its path.
     other_versions: BTreeMap<usize, String>,
+    /// Lines of the blocks further down that show what a command has read, with the file's absolute path.
+    versions_ahead: BTreeMap<usize, String>,
     /// Kinds and names of the objects whose manifests were applied for the reader.
     applied: BTreeSet<(String, String)>,
     /// The terminal for commands that name none.
@@ -254,6 +261,10 @@ pub(super) struct Following {
     /// Absolute paths of the files that the page shows and that were saved, with the lines that show them.
     saved: BTreeMap<String, usize>,
     targets: targets::Targets,
+    guesses: Vec<subjects::Guess>,
+    /// The lines of the blocks that only quote a file, each with its absolute path.
+    quotes: BTreeSet<(usize, String)>,
+    rewrites: rewrites::Rewrites,
     /// Absolute paths of the files that commands have named, each with the line of the first.
     first_uses: BTreeMap<String, usize>,
     /// The same with the line of the latest command that has applied each.
@@ -267,8 +278,8 @@ pub(super) struct Following {
     updated: BTreeSet<ProcessId>,
     /// Whether neither the page nor its project says which nodes the cluster has.
     pub has_guessed_nodes: bool,
-    /// Absolute paths of the files that were opened in an editor, with the lines of the commands.
-    edited: BTreeMap<String, usize>,
+    /// By the absolute paths of their files.
+    editors: BTreeMap<String, editors::Editor>,
     /// Absolute paths of the files that commands have written.
     written: BTreeMap<String, edits::Written>,
     /// Name of the folder in which the terminal starts, and the paths of the files in it.
@@ -363,6 +374,7 @@ impl Following {
             nodes: compiled.nodes.clone(),
             used: BTreeSet::new(),
             other_versions: BTreeMap::new(),
+            versions_ahead: BTreeMap::new(),
             applied: BTreeSet::new(),
             variables: page::open_variables(&page),
             run: PageRun { page, outcomes: BTreeMap::new(), follows_gaps: false },
@@ -375,6 +387,9 @@ impl Following {
             names: Vec::new(),
             saved: BTreeMap::new(),
             targets: Default::default(),
+            guesses: Vec::new(),
+            quotes: BTreeSet::new(),
+            rewrites: rewrites::Rewrites::default(),
             first_uses: BTreeMap::new(),
             last_applies: BTreeMap::new(),
             unplaced: Vec::new(),
@@ -382,7 +397,7 @@ impl Following {
             typed: BTreeMap::new(),
             updated: BTreeSet::new(),
             has_guessed_nodes: compiled.has_guessed_nodes,
-            edited: BTreeMap::new(),
+            editors: BTreeMap::new(),
             written: BTreeMap::new(),
             folder: String::new(),
             project: Vec::new(),

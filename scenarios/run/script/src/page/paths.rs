@@ -119,8 +119,7 @@ impl<'a> Walk<'a> {
         let mut files = Vec::new();
         for name in self.session.list_folder(self.at, &join_path(&self.folder, folder)) {
             let path = join_path(folder, &name);
-            let is_manifest = [".json", ".yaml", ".yml"].iter().any(|ending| name.ends_with(ending));
-            if is_manifest || reach == Reach::KustomizedFolder && !name.ends_with('/') {
+            if is_manifest_path(&name) || reach == Reach::KustomizedFolder && !name.ends_with('/') {
                 files.push(self.locate_file(&path, reach));
             } else if name.ends_with('/') && depth > 0 {
                 files.extend(self.list_folder(&path, reach, planned, depth - 1));
@@ -135,6 +134,10 @@ impl<'a> Walk<'a> {
         }
         files
     }
+}
+
+pub(super) fn is_manifest_path(path: &str) -> bool {
+    [".json", ".yaml", ".yml"].iter().any(|ending| path.ends_with(ending))
 }
 
 pub(super) fn strip_folder(path: &str) -> &str {

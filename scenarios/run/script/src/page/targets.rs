@@ -4,13 +4,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use page::{Command, Step};
+use page::{Command, Page, Step};
 
 use super::Following;
 use super::edits::is_whole;
-use super::excerpts::{Placement, measure_fit, place_excerpt};
+use super::excerpts::measure_fit;
 use super::manifests::applies;
 use super::paths::{Reach, UsedFile, Walk, is_name_of, strip_folder};
+use super::subjects::Guess;
 use super::unplaced::{Obstacle, UnplacedExcerpt};
 use super::versions::has_objects_of;
 
@@ -26,6 +27,10 @@ impl<'a> Block<'a> {
     pub fn of(step: &'a Step) -> Option<Self> {
         let Step::File { line, names, text, example: None, .. } = step else { return None };
         Some(Block { line: *line, names, text })
+    }
+
+    pub fn find(page: &'a Page, line: usize) -> Option<Self> {
+        page.steps.iter().filter_map(Block::of).find(|block| block.line == line)
     }
 
     /// The words by which the page may mean a file; empty if it names none. "In `dev/web.yaml` and `prod/web.yaml`"
@@ -62,8 +67,8 @@ impl Targets {
 /// What the page says about the file that a block is for, the strongest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Evidence {
-    /// The line in which an editor has opened the file.
-    opened_at: Option<usize>,
+    /// The line of the first block below an editor that has opened the file.
+    edited_from: Option<usize>,
     has_same_path: bool,
     has_same_folder: bool,
 }
@@ -96,13 +101,19 @@ impl Following {
         target.is_some_and(|target| target.as_ref() != Some(&file.absolute))
     }
 
-    /// Decides on the blocks above a command that one of its files could take.
-    pub(super) fn choose_targets(&mut self, reading: &Reading<'_>) {
+    /// Decides on the blocks above a line that one of a command's files could take.
+    pub(super) fn choose_targets(&mut self, reading: &Reading<'_>, line: usize) {
         let page = self.run.page.clone();
-        for block in page.steps.iter().filter_map(Block::of).filter(|block| block.line < reading.command.line) {
-            let is_free_excerpt = || reading.takes_edits && !self.used.contains(&block.line) && !is_whole(block.text);
-            if block.names.is_empty() && !is_free_excerpt() {
-                continue;
+        for block in page.steps.iter().filter_map(Block::of).filter(|block| block.line < line) {
+            if block.names.is_empty() {
+                let is_open = |file| self.find_start_of_editing(file, block).is_some();
+                if self.used.contains(&block.line) || !(reading.takes_edits || reading.files.iter().any(is_open)) {
+                    continue;
+                }
+                if is_whole(block.text) {
+                    self.choose_editor(block, reading.walk);
+                    continue;
+                }
             }
             for mention in BTreeSet::from_iter(reading.files.iter().filter_map(|file| block.find_mention(file))) {
                 if self.targets.0.contains_key(&(block.line, mention.to_owned())) {
@@ -138,7 +149,18 @@ impl Following {
                 candidates.push(candidate);
             }
         }
+        for file in self.list_open_files(block, reading.walk) {
+            if candidates.iter().all(|candidate| candidate.file.absolute != file.absolute) {
+                candidates.extend(weigh(&file));
+            }
+        }
         candidates
+    }
+
+    /// Whether the reader has worked with several files of a name.
+    fn has_namesakes(&self, name: &str) -> bool {
+        let known = self.first_uses.keys().chain(self.written.keys()).chain(self.editors.keys());
+        BTreeSet::from_iter(known.filter(|path| strip_folder(path) == strip_folder(name))).len() > 1
     }
 
     /// Whether the reader has worked with a file above a block, and has not written it since.
@@ -149,7 +171,7 @@ impl Following {
         } else {
             is_above(&self.first_uses) || self.find_last_write(file).is_some()
         };
-        (is_used || is_above(&self.edited)) && self.find_last_write(file) < Some(block.line)
+        (is_used || self.find_start_of_editing(file, block).is_some()) && self.find_last_write(file) < Some(block.line)
     }
 
     /// `None` if the block cannot be an edit of the file.
@@ -173,11 +195,11 @@ impl Following {
             usize::from(has_objects_of(block.text, &content))
         };
         let evidence = Evidence {
-            opened_at: self.edited.get(&file.absolute).copied().filter(|line| *line < block.line),
+            edited_from: self.find_start_of_editing(file, block),
             has_same_path: file.is_typed_as(mention),
             has_same_folder: is_name_of(mention, &file.absolute),
         };
-        let is_quoted = place_excerpt(&content, block.text) == Placement::Quoted;
+        let is_quoted = self.is_quote_of(block, file, &content);
         Some(Candidate { file: file.clone(), evidence, shared_names, is_quoted, is_in_later_block: false })
     }
 
@@ -194,19 +216,21 @@ impl Following {
         if candidates.iter().all(|candidate| candidate.is_quoted) {
             return Some(nearest.file.absolute.clone());
         }
-        if block.names.is_empty()
-            && evidence.opened_at.is_none()
-            && let Some(obstacle) = self.find_other_subject(block, &nearest.file, reading)
-        {
-            self.refuse_block(block, &nearest.file, obstacle);
-            return None;
-        }
 
         // A file with all of the block has the most names, but the text may add the same sidecar to another file.
         let changed = candidates.iter().filter(|candidate| !candidate.is_quoted);
         let most = changed.map(|candidate| candidate.shared_names).max()?;
         let mut best = candidates.iter().filter(|candidate| candidate.shared_names >= most);
         let first = best.next()?;
+        let is_guess = block.names.is_empty() && evidence.edited_from.is_none();
+        let guess = is_guess.then(|| Guess::new(block, &first.file, most, reading));
+        if let Some(guess) = &guess
+            && let Some(obstacle) = self.find_other_subject(block, guess, reading)
+        {
+            self.refuse_block(block, &first.file, obstacle);
+            return None;
+        }
+
         let rival = match best.next() {
             Some(second) if second.is_in_later_block == first.is_in_later_block => {
                 self.refuse_block(block, &first.file, Obstacle::OtherFile(second.file.path.clone()));
@@ -218,6 +242,8 @@ impl Following {
         if let Some(rival) = rival {
             let obstacle = Obstacle::LessLikelyFile(rival.file.path.clone());
             self.unplaced.push(UnplacedExcerpt::new(block.line, &first.file, obstacle));
+        } else {
+            self.guesses.extend(guess);
         }
         Some(first.file.absolute.clone())
     }
@@ -235,6 +261,9 @@ fn list_later_files<'a>(
     mention: &str,
     reading: &Reading<'_>,
 ) -> Vec<(&'a Command, UsedFile)> {
+    if !mention.is_empty() && !following.has_namesakes(mention) {
+        return Vec::new();
+    }
     let is_mention = |name: &String| strip_folder(name) == strip_folder(mention);
     let mut walk = reading.walk.clone();
     let mut seen = BTreeSet::from_iter(reading.files.iter().map(|file| file.absolute.clone()));

@@ -17,10 +17,12 @@ pub(super) enum Obstacle {
     UnknownField,
     /// It fits the file or manifest with this name just as well.
     OtherFile(String),
-    /// It also fits the file with this path, which another block of commands applies.
+    /// The edit is made, but it also fits the file or object with this name.
     LessLikelyFile(String),
     /// It may be about the object in the cluster, as below `kubectl edit`.
     LiveObject,
+    /// The edit is made, but only after the command at this place has changed the file too.
+    Rewrite(String),
 }
 
 impl UnplacedExcerpt {
@@ -44,6 +46,11 @@ impl UnplacedExcerpt {
             Obstacle::LessLikelyFile(other) => {
                 format!("the block is taken for an edit of {file} alone, although it also fits {other}")
             }
+            Obstacle::Rewrite(command) => {
+                format!(
+                    "the block is put into {file} only after {command} has changed that file, and may undo the change"
+                )
+            }
         }
     }
 
@@ -57,6 +64,7 @@ impl UnplacedExcerpt {
             Obstacle::LiveObject => {
                 "name the file above the excerpt if that is an edit, or else use the directive `skip`"
             }
+            Obstacle::Rewrite(_) => "move the block below that command; if it is no edit, use the directive `skip`",
             Obstacle::OtherFile(_) | Obstacle::LessLikelyFile(_) => {
                 "name each file to edit, with its folder, above the block; if it is no edit, use the directive `skip`"
             }

@@ -87,7 +87,7 @@ fn assigned(text: &str) -> Vec<(&str, bool)> {
 }
 
 /// The files into which a command writes its output, or copies another file.
-fn written(text: &str) -> Vec<&str> {
+pub(super) fn written(text: &str) -> Vec<&str> {
     let end = text.match_indices('\n').map(|(at, _)| at).find(|at| !text[..*at].ends_with('\\'));
     let first = &text[..end.unwrap_or(text.len())];
     let redirected = first.match_indices('>').filter(|(at, _)| !first[..*at].ends_with('2'));

@@ -8,7 +8,8 @@ use simulation::session::workstation::TerminalId;
 
 use super::Following;
 use super::edits::is_whole;
-use super::paths::{UsedFile, is_name_of};
+use super::paths::{UsedFile, is_name_of, strip_folder};
+use super::targets::Block;
 
 /// A block with the name of a file.
 struct Version<'a> {
@@ -54,26 +55,50 @@ impl Following {
         true
     }
 
-    /// Notes which of the blocks with the name of a file show what a command is about to read.
-    pub(super) fn compare_versions(&mut self, session: &Session, at: TerminalId, path: &str) {
+    /// Notes which of the blocks with the name of a file show what the command in a line is about to read.
+    pub(super) fn compare_versions(&mut self, session: &Session, at: TerminalId, file: &UsedFile, command_line: usize) {
         let page = self.run.page.clone();
-        let is_same_name = |name: &String| name.rsplit('/').next() == path.rsplit('/').next();
+        let is_same_name = |name: &String| strip_folder(name) == strip_folder(&file.path);
         for step in &page.steps {
-            let Step::File { line, names, text, example: None, .. } = step else { continue };
+            let Step::File { line, names, text, example: None, named, .. } = step else { continue };
             if self.used.contains(line) || !names.iter().any(is_same_name) || !is_whole(text) {
                 continue;
             }
 
-            let Some(content) = session.read_file(at, path) else { return };
-            let objects = kubectl::yaml_documents(&content).unwrap_or_default();
-            let has_all = kubectl::yaml_documents(text).is_ok_and(|shown| shown.iter().all(|it| objects.contains(it)));
-            if has_all || content.trim() == text.trim() {
+            let Some(content) = session.read_file(at, &file.path) else { return };
+            if !is_part_of(text, &content) {
+                self.other_versions.insert(*line, file.path.clone());
+            } else if !named {
+                // A block with a directive is used only by saving it.
                 self.used.insert(*line);
-            } else {
-                self.other_versions.insert(*line, path.to_owned());
+                if *line > command_line {
+                    self.versions_ahead.insert(*line, file.absolute.clone());
+                } else if !self.saved.contains_key(&file.absolute) {
+                    self.quotes.insert((*line, file.absolute.clone()));
+                }
             }
         }
     }
+
+    /// A block that shows a file as it once was is an edit if the file has changed when the reader gets to the block.
+    pub(super) fn recheck_versions(&mut self, session: &Session, at: TerminalId, command_line: usize) {
+        let ahead = self.versions_ahead.split_off(&command_line);
+        for (line, path) in std::mem::replace(&mut self.versions_ahead, ahead) {
+            let block = Block::find(&self.run.page, line).expect("the block has been compared");
+            if !session.read_file(at, &path).is_some_and(|content| is_part_of(block.text, &content)) {
+                self.used.remove(&line);
+            } else if !self.saved.contains_key(&path) {
+                self.quotes.insert((line, path));
+            }
+        }
+    }
+}
+
+/// Whether a file has all the objects of a block, with the same fields.
+fn is_part_of(block: &str, content: &str) -> bool {
+    let objects = kubectl::yaml_documents(content).unwrap_or_default();
+    let has_all = kubectl::yaml_documents(block).is_ok_and(|shown| shown.iter().all(|it| objects.contains(it)));
+    has_all || content.trim() == block.trim()
 }
 
 /// The blocks that name the file with this absolute path, in the order of the page.

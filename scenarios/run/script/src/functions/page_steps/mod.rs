@@ -198,7 +198,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     outcome.is_guessed = with(call, |following| following.has_guessed())?;
     facts::update_outcomes(call)?;
     outcome.facts = facts::read_facts(call, process)?;
-    outcome.unplaced_excerpts = report_unplaced_excerpts(call)?;
+    outcome.unplaced_excerpts = report_unplaced_excerpts(call, command, &outcome)?;
     let handles_image = outcome.facts.has_handled_image;
     outcome.has_other_output =
         handles_image || with(call, |following| following.run.page.plan.substitutes.contains_key(&command.line))?;
@@ -262,9 +262,15 @@ fn keep_outcome(
     })
 }
 
-/// Warns of the excerpts that were not put into a file for the current command, and returns them.
-fn report_unplaced_excerpts(call: &Call<'_>) -> Fallible<Vec<UnplacedExcerpt>> {
-    let unplaced = with(call, |following| std::mem::take(&mut following.unplaced))?;
+/// Warns of the excerpts that have no certain file or place for the current command, and returns them.
+fn report_unplaced_excerpts(call: &Call<'_>, command: &Command, outcome: &Outcome) -> Fallible<Vec<UnplacedExcerpt>> {
+    let unplaced = {
+        let mut host = borrow(call.host);
+        let host = &mut *host;
+        let (Some(session), Some(following)) = (&host.session, &mut host.page) else { return Ok(Vec::new()) };
+        following.check_guesses(session, command, outcome);
+        std::mem::take(&mut following.unplaced)
+    };
     for excerpt in &unplaced {
         let text = format!("{}: {}", with(call, |following| following.place(excerpt.line))?, excerpt.describe());
         let mut host = borrow(call.host);
