@@ -274,6 +274,7 @@ fn a_block_below_several_editors_goes_to_one_file() {
         (both, image("prod", "1.28"), image("dev", "1.27")),
         (both, write_deployment("prod", 3), write_deployment("dev", 2)),
         ("vi dev/service.yaml prod/web.yaml", "replicas: 3".to_owned(), "type: NodePort".to_owned()),
+        ("vi dev/web.yaml", "replicas: 2".to_owned(), image("prod", "1.28")),
         ("vi dev/a.yaml; vi dev/b.yaml", write_deployment("a", 2), write_deployment("b", 3)),
     ] {
         let edit = show("First", &first) + &*show("Second", &second);
@@ -353,4 +354,12 @@ fn a_new_manifest_goes_to_the_file_that_the_page_gives_it() {
     let open = "mkdir new\nvi new/a.yaml";
     assert_eq!(try_edit(&folder, open, &format!("{typed}{saved}"), apply), "2 3 nginx:1.26 nginx:1.26 []\n");
     assert_eq!(try_edit(&folder, open, &typed, &tee), "2 3 nginx:1.26 nginx:1.26 []\n");
+
+    let second = format!("{typed}```sh\n{apply}\nvi new/b.yaml\n```\n{}", show("Type", &write_deployment("b", 3)));
+    let both = "kubectl apply -f new/a.yaml -f new/b.yaml";
+    assert_eq!(try_edit(&folder, open, &second, both), "2 3 nginx:1.26 nginx:1.26 []\n");
+
+    let shown_again = format!("{saved}```sh\n{apply}\n```\n{saved}");
+    let overwrite = format!("cat > new/b.yaml <<EOF\n{}\nEOF\n{apply}", write_deployment("b", 4));
+    assert_eq!(try_edit(&folder, "mkdir new", &shown_again, &overwrite), "4 nginx:1.26 []\n");
 }

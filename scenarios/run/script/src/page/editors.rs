@@ -84,7 +84,7 @@ impl Following {
         editors.map(|editor| editor.locate_file(walk)).collect()
     }
 
-    /// Decides on a whole manifest without a file name, if several editors still wait for their text.
+    /// Decides on a whole manifest without a file name, if editors still wait for their text.
     pub(super) fn choose_editor(&mut self, block: Block<'_>, walk: &Walk<'_>) {
         let mut waiting = Vec::new();
         for editor in self.editors.values().filter(|editor| is_manifest_path(&editor.file.path)) {
@@ -101,6 +101,11 @@ impl Following {
             }
         }
         waiting.sort_by_key(|(suitability, _)| Reverse(*suitability));
+        if let [(only, file)] = &waiting[..]
+            && (only.has_same_objects || only.is_new_file)
+        {
+            self.targets.assign_block(block, file);
+        }
         let [(best, file), (second, rival), ..] = &waiting[..] else { return };
 
         self.targets.assign_block(block, file);

@@ -106,12 +106,15 @@ impl Following {
         let page = self.run.page.clone();
         for block in page.steps.iter().filter_map(Block::of).filter(|block| block.line < line) {
             if block.names.is_empty() {
-                let is_open = |file| self.find_start_of_editing(file, block).is_some();
-                if self.used.contains(&block.line) || !(reading.takes_edits || reading.files.iter().any(is_open)) {
+                if self.used.contains(&block.line) {
                     continue;
                 }
                 if is_whole(block.text) {
                     self.choose_editor(block, reading.walk);
+                    continue;
+                }
+                let is_open = |file| self.find_start_of_editing(file, block).is_some();
+                if !reading.takes_edits && !reading.files.iter().any(is_open) {
                     continue;
                 }
             }
@@ -210,6 +213,11 @@ impl Following {
         mut candidates: Vec<Candidate>,
         reading: &Reading<'_>,
     ) -> Option<String> {
+        // After an editor's first block, the text may have turned to the file whose container the block names.
+        let most_names = candidates.iter().map(|candidate| candidate.shared_names).max()?;
+        for candidate in candidates.iter_mut().filter(|candidate| candidate.shared_names < most_names) {
+            candidate.evidence.edited_from.take_if(|first_block| *first_block < block.line);
+        }
         let evidence = candidates.iter().map(|candidate| candidate.evidence).max()?;
         candidates.retain(|candidate| candidate.evidence == evidence);
         let nearest = &candidates[0];

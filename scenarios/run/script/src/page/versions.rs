@@ -81,14 +81,19 @@ impl Following {
     }
 
     /// A block that shows a file as it once was is an edit if the file has changed when the reader gets to the block.
-    pub(super) fn recheck_versions(&mut self, session: &Session, at: TerminalId, command_line: usize) {
+    pub(super) fn recheck_versions(&mut self, session: &mut Session, at: TerminalId, command_line: usize) {
         let ahead = self.versions_ahead.split_off(&command_line);
         for (line, path) in std::mem::replace(&mut self.versions_ahead, ahead) {
             let block = Block::find(&self.run.page, line).expect("the block has been compared");
-            if !session.read_file(at, &path).is_some_and(|content| is_part_of(block.text, &content)) {
-                self.used.remove(&line);
-            } else if !self.saved.contains_key(&path) {
+            let content = session.read_file(at, &path).filter(|content| is_part_of(block.text, content));
+            if content.is_some() && !self.saved.contains_key(&path) {
                 self.quotes.insert((line, path));
+            } else if content.is_some_and(|content| is_part_of(&content, block.text)) {
+                // Saving the block only at the next read would undo the commands in between.
+                session.save_file(at, &path, block.text.as_bytes().to_vec());
+                self.saved.insert(path, line);
+            } else {
+                self.used.remove(&line);
             }
         }
     }
