@@ -426,13 +426,14 @@ fn a_command_that_has_not_done_its_work_is_reported_whatever_its_exit_code() {
 
 #[test]
 fn a_student_waits_for_a_loop_or_a_watch_that_ends_by_itself() {
-    let start = "kubectl run slow --image=busybox -- sh -c 'sleep 120; echo ready; while sleep 5; do date; done'";
+    let start = "kubectl run slow --image=busybox -- sh -c 'sleep 120; echo ready; sleep 3600'";
     let later = "kubectl logs slow | grep ready || echo early\nkubectl create configmap late\nsleep 10";
     let folder = Folder::new("students-end-conditions");
     let mut answers = String::new();
     for command in [
         "while true; do kubectl logs slow | grep -q ready && break; sleep 5; done",
         "kubectl logs -f slow | grep -q ready",
+        "kubectl logs -f slow | sed '/ready/q'",
         "kubectl logs -f slow | grep -m1 never",
         "while true; do kubectl get configmaps | grep -q late && break; sleep 5; done",
         "while true; do kubectl get configmaps | grep -q never && break; sleep 5; done",

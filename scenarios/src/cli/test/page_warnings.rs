@@ -83,12 +83,13 @@ fn find_uncounted_error<'a>(command: &Command, outcome: &'a Outcome) -> Option<&
         return None;
     }
 
-    // `watch` may begin before its object exists.
-    let printed = outcome.facts.remove_notices(outcome.screens.last().unwrap_or(&outcome.output));
+    let printed = outcome.facts.remove_notices(&outcome.output);
+    // `watch` may begin before its object exists, and go on after its deletion.
+    let is_printed = |error: &str| printed.contains(error) && outcome.screens.iter().all(|it| it.contains(error));
     let messages = outcome.facts.failures.iter().filter_map(|failure| failure.message.lines().next());
     let mut errors = messages.filter(|message| !outcome.facts.remove_notices(message).is_empty());
     // A lesson silences a job to keep the terminal clear, and not because it expects an error.
-    errors.find(|error| is_job || printed.contains(error)).map(|error| error.trim_end_matches([':', ' ']))
+    errors.find(|error| is_job || is_printed(error)).map(|error| error.trim_end_matches([':', ' ']))
 }
 
 /// Why the output below a command is not compared, unless the author has asked for that.

@@ -62,7 +62,21 @@ fn stops_reading(words: &[String]) -> bool {
         Some(option) => matches!(option.split('=').next(), Some("max-count" | "quiet" | "silent")),
         None => word.starts_with('-') && word.contains(['m', 'q']),
     };
-    name(words) == "head" || name(words) == "grep" && words.iter().any(is_limit)
+    match name(words) {
+        "grep" => words.iter().any(is_limit),
+        "head" => true,
+        "sed" => words.iter().any(|word| word.ends_with("/q") || word.ends_with("/ q")),
+        _ => false,
+    }
+}
+
+/// Whether the `grep` of `kubectl logs -f web | grep -m1 ready` has ended, given the programs that still run. As in a
+/// real shell, kubectl then stays until it prints again, and the reader presses Ctrl-C.
+pub(super) fn has_stopped_reading(text: &str, running: &[Vec<String>]) -> bool {
+    let survey = Survey::of(&["bash", "-c", text]);
+    survey.calls.last().is_some_and(|last| stops_reading(&list_words(last)))
+        && running.iter().any(|words| program_lasts(words))
+        && !running.iter().any(|words| stops_reading(words))
 }
 
 /// Whether a command line is one like `timeout 30s kubectl get pods -w`, which the reader lets run to its end.

@@ -390,6 +390,9 @@ fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command
         let done = poll(call, process)?.is_some();
         Ok(done || borrow(call.host).session()?.awaited(at).is_some())
     })?;
+    if poll(call, process)?.is_none() {
+        watching::wait_for_condition(call, at, process, text, command)?;
+    }
     borrow(call.host).collect()?;
     if poll(call, process)?.is_some() {
         return Ok(false);
@@ -405,7 +408,7 @@ fn wait(call: &Call<'_>, at: TerminalId, process: ProcessId, text: &str, command
     })?;
     let alone = with(call, |following| is_left_alone(&following.run.page, command))?;
     let keeps_running = line_lasts(text) || running.iter().any(|words| program_lasts(words));
-    let is_waited_out = !alone && lasting::has_time_limit(text) || watching::is_awaited(call, process, text, command)?;
+    let is_waited_out = !alone && lasting::has_time_limit(text);
     let lasts = awaited != Some(Awaited::RestOfCommand) && (is_interrupted || keeps_running && !is_waited_out);
     // A program in a container, such as mysql, is typed into by the next commands of the page.
     if awaited == Some(Awaited::Input)

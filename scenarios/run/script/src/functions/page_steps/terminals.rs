@@ -5,6 +5,7 @@ use simulation::assumptions::LessonAssumption;
 use simulation::session::Nanos;
 use simulation::session::workstation::TerminalId;
 
+use super::lasting::has_stopped_reading;
 use super::lasting::local_ports;
 use super::{filled, wait, with};
 use crate::call::Call;
@@ -189,6 +190,7 @@ fn stop(call: &Call<'_>, Open { at, process, command, .. }: Open) -> Fallible<()
     host.collect()?;
     let screens = host.session()?.list_screens(at).to_vec();
     let has_succeeded = host.session()?.poll(process).is_some_and(|exit| exit.code == 0);
+    let running = host.session()?.foreground_at(at);
     host.session()?.kill(process);
     host.collect()?;
     host.flush(process)?;
@@ -199,7 +201,7 @@ fn stop(call: &Call<'_>, Open { at, process, command, .. }: Open) -> Fallible<()
             outcome.output = readable(&known.output).into_owned();
             (outcome.stdout, outcome.stderr) = (known.stdout, known.stderr);
             outcome.screens = screens;
-            if has_succeeded {
+            if has_succeeded || outcome.unfinished.is_some() && has_stopped_reading(&outcome.command, &running) {
                 outcome.unfinished = None;
             }
         }

@@ -8,7 +8,9 @@ use page::{Command, Directive, Page, Place, Shown, Step};
 use simulation::session::workstation::TerminalId;
 use simulation::session::{Nanos, ProcessId, Session};
 
-use super::lasting::{Attention, has_end_condition, has_time_limit, is_planned_timeout, read_attention};
+use super::lasting::{
+    Attention, has_end_condition, has_stopped_reading, has_time_limit, is_planned_timeout, read_attention,
+};
 use super::settle::{Settling, has_changed, is_left_alone, names_another_terminal};
 use super::{COMMAND_TIMEOUT, LONG_LOOK, LOOK, SECOND, with};
 use crate::call::Call;
@@ -147,19 +149,29 @@ pub(super) fn ends_when_quiet(run: &PageRun, command: &Command, number: usize, o
     is_watch && follows_cause && !is_kept_open(page, command) && !shows_more
 }
 
-/// Whether the reader waits for a loop or a watch, because its condition will end it. A copy of the cluster shows that.
-/// Otherwise the condition may need a later command.
-pub(super) fn is_awaited(call: &Call<'_>, process: ProcessId, text: &str, command: &Command) -> Fallible<bool> {
+/// Waits for a loop or a watch whose condition will be met. A copy of the cluster shows that. Otherwise the condition
+/// may need a later command.
+pub(super) fn wait_for_condition(
+    call: &Call<'_>,
+    at: TerminalId,
+    process: ProcessId,
+    text: &str,
+    command: &Command,
+) -> Fallible<()> {
     if !has_end_condition(text) || with(call, |following| is_kept_open(&following.run.page, command))? {
-        return Ok(false);
+        return Ok(());
     }
     let mut ahead = borrow(call.host).session()?.clone();
     let last_event = ahead.world().handled() + MAX_EVENTS_AHEAD;
-    let deadline = ahead.now().saturating_add(COMMAND_TIMEOUT - LOOK);
-    while ahead.poll(process).is_none() && ahead.now() < deadline && can_go_on(&ahead, last_event) {
+    let deadline = ahead.now().saturating_add(COMMAND_TIMEOUT - 2 * LOOK);
+    while ahead.poll(process).is_none() && !has_stopped_reading(text, &ahead.foreground_at(at)) {
+        if ahead.now() >= deadline || !can_go_on(&ahead, last_event) {
+            return Ok(());
+        }
         ahead.run_until(ahead.now() + SECOND);
     }
-    Ok(ahead.poll(process).is_some())
+    pass_until(call, ahead.now(), Test::Always, &mut || Ok(poll(call, process)?.is_some()))?;
+    Ok(())
 }
 
 /// Whether the lesson has the reader go on in another terminal while a command runs.

@@ -81,7 +81,8 @@ impl<'a> TerminalView<'a> {
     pub fn foreground(&self) -> Vec<Vec<String>> {
         let machine = &self.station.machine;
         let own = machine.processes().filter(|it| it.session == self.shell && it.pid != self.shell);
-        own.filter(|info| !machine.is_in_background(info.pid)).map(|info| info.args.to_vec()).collect()
+        let running = own.filter(|info| info.state != 'Z' && !machine.is_in_background(info.pid));
+        running.map(|info| info.args.to_vec()).collect()
     }
 
     /// The node on which its current shell was opened.
