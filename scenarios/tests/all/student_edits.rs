@@ -363,3 +363,52 @@ fn a_new_manifest_goes_to_the_file_that_the_page_gives_it() {
     let overwrite = format!("cat > new/b.yaml <<EOF\n{}\nEOF\n{apply}", write_deployment("b", 4));
     assert_eq!(try_edit(&folder, "mkdir new", &shown_again, &overwrite), "4 nginx:1.26 []\n");
 }
+
+#[test]
+fn an_edit_is_not_made_before_the_lesson_gets_to_it() {
+    let apply = "kubectl apply -f dev";
+    let folder = write_two_stages("students-not-early");
+    let edit = show("We want", "image: nginx:1.26-alpine");
+    let change = format!("cat dev/web.yaml\nsed -i 's/nginx:1.26/&-alpine/' dev/web.yaml\n{apply}");
+    assert_eq!(try_edit(&folder, apply, &edit, &change), "1 nginx:1.26-alpine []\n");
+
+    let restore = format!("cp dev/web.yaml backup\nvi dev/web.yaml\n{apply}\ncp backup dev/web.yaml\n{apply}");
+    assert_eq!(try_edit(&folder, apply, &edit, &restore), "1 nginx:1.26 []\n");
+
+    for replicas in [1, 2] {
+        let look = format!("```console\n$ grep replicas dev/web.yaml\n  replicas: {replicas}\n```\n");
+        assert_eq!(try_edit(&folder, apply, &(show("We want", "replicas: 2") + &*look), apply), "2 nginx:1.26 []\n");
+    }
+}
+
+#[test]
+fn an_edit_reaches_a_script_and_the_configuration_of_a_cluster() {
+    let folder = write_two_stages("students-other-readers");
+    folder.write("deploy.sh", "set -e\ncd dev\nkubectl apply -f web.yaml\n");
+    assert_eq!(try_edit(&folder, "sh deploy.sh", &show("Set", "replicas: 2"), "sh deploy.sh"), "2 nginx:1.26 []\n");
+
+    let nodes = "nodes:\n- role: control-plane\n- role: worker";
+    folder.write("kind.yaml", &format!("kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n{nodes}\n"));
+    let create = "kind create cluster --config kind.yaml";
+    let edit = show("Add a worker in `kind.yaml`", &format!("{nodes}\n- role: worker"));
+    let lesson =
+        format!("```sh\n{create}\n```\n{edit}```sh\nkind delete cluster\n{create}\nkind get nodes | wc -l\n```\n");
+    assert_eq!(run(&folder, &lesson).lines().last(), Some("3"));
+}
+
+#[test]
+fn a_test_warns_of_blocks_that_may_not_be_meant_as_they_are_taken() {
+    let apply = "kubectl apply -f dev";
+    let kustomize = "kubectl apply -k dev";
+    let write = "printf 'namePrefix: a-\\nresources: [service.yaml]\\n' > dev/kustomization.yaml";
+    let copy = format!("cp dev/web.yaml copy.yaml\nkubectl apply -n kube-public -f copy.yaml\n{apply}");
+    let folder = write_two_stages("students-doubts");
+    insta::assert_snapshot!(
+        [
+            try_edit(&folder, apply, &show("An example, like `dev/old.yaml`", &write_deployment("old", 2)), apply),
+            try_edit(&folder, write, &show("In `dev/kustomization.yaml`", "resources: [web.yaml]"), kustomize),
+            try_edit(&folder, apply, &show("Make a copy with", "replicas: 2"), &copy),
+        ]
+        .concat()
+    );
+}

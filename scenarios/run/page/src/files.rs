@@ -27,9 +27,12 @@ pub(crate) fn saves(line: &str) -> bool {
     ["call", "copy", "name", "put", "sav", "stor", "writ"].iter().any(|word| line.contains(word))
 }
 
-/// A line without a last sentence such as "Save this as `api.yaml`:", which is about the next block.
-pub(crate) fn strip_introduction(line: &str) -> &str {
-    if !line.trim_end().ends_with(':') {
+/// A line without a last sentence such as "Save this as `api.yaml`:", which is about the next block. "Save it as
+/// `api.yaml` and note this part:" is about both blocks.
+pub(crate) fn strip_introduction<'a>(line: &'a str, next_block: &[&str]) -> &'a str {
+    let Some(sentences) = line.trim_end().strip_suffix(':') else { return line };
+    let ends_with_name = sentences.rsplit(' ').take(1).flat_map(names).next().is_some();
+    if !ends_with_name && !next_block.iter().any(|line| line.starts_with("apiVersion:")) {
         return line;
     }
     line.rsplit_once(". ").map_or("", |(earlier, _)| earlier)

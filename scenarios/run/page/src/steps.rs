@@ -226,10 +226,10 @@ fn names(reading: &Reading<'_>, number: usize, endings: &'static [&str]) -> Vec<
     let below = block.close + 1..before_next.min(block.close + 1 + files::BELOW);
     let comments = block.content.iter().take(2).take_while(|line| line.starts_with(['#', '/'])).copied();
     let above = above.map(|number| outline.lines.get(number));
-    let is_above_yaml = outline.blocks.get(number + 1).is_some_and(|next| matches!(&*next.language, "yaml" | "yml"));
-    let below = below.map(|number| {
-        let line = outline.lines.get(number);
-        if is_above_yaml && number + 2 >= before_next { files::strip_introduction(line) } else { line }
+    let next_yaml = outline.blocks.get(number + 1).filter(|next| matches!(&*next.language, "yaml" | "yml"));
+    let below = below.map(|number| match next_yaml {
+        Some(next) if number + 2 >= next.open => files::strip_introduction(outline.lines.get(number), &next.content),
+        _ => outline.lines.get(number),
     });
     let below = below.filter(|line| files::saves(line));
     let mut names: Vec<String> = Vec::new();

@@ -84,10 +84,25 @@ impl Following {
             _ => None,
         });
         let Some((shown_at, text)) = shown else { return false };
+        self.check_replacement(session, at, file, shown_at);
         session.save_file(at, path, text.into_bytes());
         self.written.remove(&file.absolute);
         self.note_saved(file, shown_at, LessonAssumption::FileEdit);
         true
+    }
+
+    /// Asks about a block that is about to replace a file such as `kustomization.yaml`, and may be only a part of it.
+    pub(super) fn check_replacement(&mut self, session: &Session, at: TerminalId, file: &UsedFile, line: usize) {
+        let shown = self.run.page.steps.iter().find_map(|step| match step {
+            Step::File { line: at, text, named: false, .. } if *at == line && !is_whole(text) => Some(text),
+            _ => None,
+        });
+        if let Some(new) = shown
+            && let Some(old) = session.read_file(at, &file.path)
+            && let Some(field) = find_lost_field(&old, new)
+        {
+            self.unplaced.push(UnplacedExcerpt::new(line, file, Obstacle::LostField(field)));
+        }
     }
 
     /// Returns the lines of the excerpts with the name of a manifest, and saves the whole text above them. Does nothing
@@ -228,6 +243,13 @@ impl Following {
             }
         }
     }
+}
+
+/// An outermost field of some YAML that a newer text lacks.
+fn find_lost_field(old: &str, new: &str) -> Option<String> {
+    let old = kubectl::yaml_documents(old).ok()?.into_iter().next()?;
+    let new = kubectl::yaml_documents(new).ok()?.into_iter().next()?;
+    old.as_object()?.keys().find(|field| new.get(field).is_none()).cloned()
 }
 
 /// Kind and name of the object in a manifest.

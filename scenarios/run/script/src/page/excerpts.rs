@@ -210,7 +210,9 @@ fn contains(whole: &Value, part: &Value) -> bool {
         (Value::Object(whole), Value::Object(part)) => {
             part.iter().all(|(name, new)| whole.get(name).is_some_and(|old| contains(old, new)))
         }
-        (Value::Array(whole), Value::Array(part)) => part.iter().all(|new| whole.iter().any(|old| contains(old, new))),
+        (Value::Array(whole), Value::Array(part)) => {
+            part.len() <= whole.len() && part.iter().all(|new| whole.iter().any(|old| contains(old, new)))
+        }
         // Only an ellipsis stood below the field.
         (_, Value::Null) => true,
         _ => whole == part,

@@ -1,7 +1,9 @@
 //! Files that commands name and that are not there: a page shows them and has the reader save them, or they lie
 //! elsewhere in its project.
 
-use page::{Command, Step};
+use std::ops::Range;
+
+use page::{Command, Page, Step};
 use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
@@ -10,7 +12,7 @@ use super::Following;
 use super::editors::{Edited, Editor, list_opened_paths};
 use super::edits::{can_be_read, is_whole, written};
 use super::manifests::applies;
-use super::paths::{Reach, UsedFile, Walk, is_manifest_path, is_name_of, strip_folder};
+use super::paths::{Reach, UsedFile, Walk, is_manifest_path, is_name_of, read_applies_of_script, strip_folder};
 use super::targets::{Block, Reading};
 use super::unsimulated;
 
@@ -23,7 +25,9 @@ impl Following {
         self.rewrites.note_changes(session, at);
         self.recheck_versions(session, at, command.line);
         self.save_named_files(session, at, text, command);
-        if !applies(text) && list_opened_paths(text).is_empty() {
+        if let Some(applies) = read_applies_of_script(session, at, text) {
+            self.save_named_files(session, at, &applies, command);
+        } else if !applies(text) {
             self.save_for_preview(session, at, text, command);
         }
         self.rewrites.watch_files(session, at, self.list_files_to_edit(command.line), command.line);
@@ -49,7 +53,7 @@ impl Following {
         }
 
         // Pages also quote a file to explain it, so a block is an edit only if the file is then applied.
-        let is_apply = applies(text);
+        let is_apply = applies(text) || text.contains(" create ") && text.contains(" --config");
         let takes_edits = is_apply || text.contains(" diff ");
         files.retain(|file| takes_edits || file.reach == Reach::Named);
         // An edit of the wrong file would count as made. A file that the page has made is in no other folder.
@@ -95,17 +99,18 @@ impl Following {
     }
 
     /// The paths above a line that are still to be saved: those of editors, of `file` directives, and of whole
-    /// manifests with one name. Such a name tells nothing about the folder of a later `cd`.
+    /// manifests that the text has the reader save. A name without a folder is not for the folder of a later `cd`.
     fn list_planned_paths<'a>(&'a self, steps: &'a [Step], line: usize) -> Vec<&'a str> {
-        let mut paths = Vec::from_iter(self.editors.keys().map(String::as_str));
+        let mut paths = Vec::from_iter(self.editors.keys().map(String::as_str).filter(|path| is_manifest_path(path)));
         let mut is_above_cd = false;
         for step in steps.iter().rev().filter(|step| step.line() <= line && !self.used.contains(&step.line())) {
             match step {
                 Step::Command(command) => is_above_cd |= command.text.split([' ', '(', ';']).any(|word| word == "cd"),
                 Step::File { names, named: true, example: None, .. } => paths.extend(names.first().map(String::as_str)),
-                Step::File { names, text, example: None, .. } if is_whole(text) => {
+                Step::File { line, names, text, example: None, .. } if is_whole(text) => {
                     if let [name] = &names[..]
                         && (name.contains('/') || !is_above_cd && self.elsewhere(name).is_none())
+                        && asks_to_save(&self.run.page, *line..*line + text.lines().count(), name)
                     {
                         paths.push(name);
                     }
@@ -166,6 +171,7 @@ impl Following {
             return;
         }
         if let Some((line, content)) = shown {
+            self.check_replacement(session, at, file, line);
             session.save_file(at, path, content.into_bytes());
             self.note_saved(file, line, LessonAssumption::FileContent);
         } else {
@@ -256,4 +262,15 @@ fn creates_file(command: &str, file: &UsedFile) -> bool {
     let is_written = unsimulated::written(line).into_iter().any(|path| file.is_typed_as(path));
     let uses = line.split_whitespace().filter(|word| file.is_typed_as(word)).count();
     is_written && uses == 1 && !line.contains(['&', ';']) && !line.contains("tee -")
+}
+
+/// Whether the text around a block says "save this as" or "create" for a file, and does not only mention it.
+fn asks_to_save(page: &Page, block: Range<usize>, name: &str) -> bool {
+    const VERBS: [&str; 5] = ["add", "create", "put", "save", "write"];
+    const LINES_ABOVE: usize = 9;
+    const LINES_BELOW: usize = 3;
+    let near = page.text.lines().take(block.end + LINES_BELOW).skip(block.start.saturating_sub(LINES_ABOVE));
+    let before_name = near.filter_map(|line| Some(line.split_once(name)?.0));
+    let mut words = before_name.flat_map(|text| text.split(|c: char| !c.is_alphabetic()));
+    words.any(|word| VERBS.iter().any(|verb| word.eq_ignore_ascii_case(verb)))
 }

@@ -265,6 +265,8 @@ pub(super) struct Following {
     /// The lines of the blocks that only quote a file, each with its absolute path.
     quotes: BTreeSet<(usize, String)>,
     rewrites: rewrites::Rewrites,
+    /// For the absolute path of a file, the line down to which no unused block fits it.
+    misfits_until: BTreeMap<String, usize>,
     /// Absolute paths of the files that commands have named, each with the line of the first.
     first_uses: BTreeMap<String, usize>,
     /// The same with the line of the latest command that has applied each.
@@ -390,6 +392,7 @@ impl Following {
             guesses: Vec::new(),
             quotes: BTreeSet::new(),
             rewrites: rewrites::Rewrites::default(),
+            misfits_until: BTreeMap::new(),
             first_uses: BTreeMap::new(),
             last_applies: BTreeMap::new(),
             unplaced: Vec::new(),

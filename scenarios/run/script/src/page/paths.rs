@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
+use super::manifests::applies;
+
 /// Most levels of subfolders for `--recursive`. A link may lead in a circle.
 const MAX_DEPTH: usize = 5;
 
@@ -134,6 +136,16 @@ impl<'a> Walk<'a> {
         }
         files
     }
+}
+
+/// For a command such as `bash deploy.sh`, the script's applies with each `cd` between them, as one command line.
+pub(super) fn read_applies_of_script(session: &Session, at: TerminalId, command: &str) -> Option<String> {
+    let is_shell = |word: &&str| matches!(*word, "." | "bash" | "sh" | "source") || word.starts_with('-');
+    let path = command.split_whitespace().find(|word| !is_shell(word)).filter(|word| word.ends_with(".sh"))?;
+    let script = session.read_file(at, path)?.replace("\\\n", " ");
+    let lines = script.lines().map(str::trim).filter(|line| !line.starts_with('#'));
+    let line = Vec::from_iter(lines.filter(|line| line.starts_with("cd ") || applies(line))).join("; ");
+    applies(&line).then_some(line)
 }
 
 pub(super) fn is_manifest_path(path: &str) -> bool {

@@ -8,9 +8,16 @@ use simulation::session::workstation::TerminalId;
 
 use super::Following;
 use super::check::in_copy;
+use super::edits::is_whole;
+use super::excerpts::measure_fit;
 use super::manifests::applies;
 use super::paths::{UsedFile, Walk, strip_folder};
 use super::targets::{Block, Reading};
+use super::unsimulated::written;
+
+/// How the commands begin that print files.
+const VIEWERS: [&str; 10] =
+    ["cat ", "diff ", "egrep ", "grep ", "head ", "kubectl kustomize", "kustomize build", "less ", "more ", "tail "];
 
 impl Following {
     /// The absolute paths of the files with an unused block between their last apply and a line.
@@ -28,21 +35,34 @@ impl Following {
 
     /// Makes the edits above a command now, in the files that it reads and that the next applies would edit anyway.
     pub(super) fn save_for_preview(&mut self, session: &mut Session, at: TerminalId, text: &str, command: &Command) {
-        let mut paths = BTreeSet::from_iter(self.list_files_to_edit(command.line));
-        paths.retain(|path| may_look_at(text, path));
-        if paths.is_empty() {
+        if !only_prints_files(text) {
             return;
         }
-        // A command that changes a file may be the very edit that the block explains.
-        let mut copy = session.clone();
-        in_copy(&mut copy, at, text);
-        paths.retain(|path| copy.read_file(at, path) == session.read_file(at, path));
+        let mut paths = BTreeSet::from_iter(self.list_files_to_edit(command.line));
+        paths.retain(|path| may_reach(text, path));
+        paths.retain(|path| self.fits_new_block(session, at, path, command.line));
+        if paths.is_empty() || shows_unedited(session, at, text, command) {
+            return;
+        }
 
         let mut walk = Walk::start(session, at);
         walk.list_files(text, &[]);
         for (file, apply) in self.choose_targets_ahead(walk, paths, command.line) {
             self.update_file(session, at, &file, &apply, command.line, true);
         }
+    }
+
+    /// Whether a block since the last apply fits a file. The blocks that do not fit are tried only once.
+    fn fits_new_block(&mut self, session: &Session, at: TerminalId, path: &str, line: usize) -> bool {
+        let since = self.misfits_until.get(path).max(self.last_applies.get(path)).copied();
+        let Some(content) = session.read_file(at, path) else { return false };
+        let blocks = self.run.page.steps.iter().filter_map(Block::of).filter(|block| !self.used.contains(&block.line));
+        let mut new = blocks.filter(|block| since < Some(block.line) && block.line < line);
+        let fits = new.any(|block| is_whole(block.text) || measure_fit(&content, block.text).is_some());
+        if !fits {
+            self.misfits_until.insert(path.to_owned(), line);
+        }
+        fits
     }
 
     /// Lets the next applies decide on the blocks above a line. Returns their files among `paths`, with their texts.
@@ -70,14 +90,33 @@ impl Following {
                 self.choose_targets(&Reading { command, files: &files, takes_edits: true, walk: &walk }, line);
                 files.retain(|file| paths.remove(&file.absolute));
                 applied.extend(files.into_iter().map(|file| (file, command.text.clone())));
+            } else if may_change_files(&command.text) {
+                // That command may be the very edit which the block explains.
+                paths.retain(|path| !may_reach(&command.text, path));
             }
         }
         applied
     }
 }
 
-/// The author is asked about an excerpt above `kubectl edit -f`, so that command gets no edit.
-fn may_look_at(command: &str, path: &str) -> bool {
-    let is_reached = [strip_folder(path), "kustomize ", "/*", "*.y"].iter().any(|sign| command.contains(sign));
-    is_reached && !command.contains(" edit ")
+fn only_prints_files(command: &str) -> bool {
+    let mut parts = command.split(['&', ';']).map(str::trim).filter(|part| !part.is_empty());
+    written(command).is_empty() && parts.all(|part| VIEWERS.iter().any(|viewer| part.starts_with(viewer)))
+}
+
+fn may_change_files(command: &str) -> bool {
+    let is_plain_kubectl = command.starts_with("kubectl ") && !command.contains(['&', ';', '>', '|']);
+    !is_plain_kubectl && !only_prints_files(command)
+}
+
+/// Whether a command names a file, or may get there by a pattern, a variable, a folder or a script.
+fn may_reach(command: &str, path: &str) -> bool {
+    [strip_folder(path), "*", "$", " -r", " -R", "kustomize", ".sh"].iter().any(|sign| command.contains(sign))
+}
+
+/// Whether the page shows what a command prints without the edits, as below "first check the current value".
+fn shows_unedited(session: &Session, at: TerminalId, text: &str, command: &Command) -> bool {
+    let Some(shown) = &command.shown else { return false };
+    let (exit, _) = in_copy(&mut session.clone(), at, text);
+    exit.is_some_and(|exit| page::distance(&shown.text, &exit.stdout) == 0)
 }

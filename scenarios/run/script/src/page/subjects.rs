@@ -43,7 +43,11 @@ impl Guess {
             let is_elsewhere = matches!(namespaces, [Some(one), Some(other)] if one != other);
             own["kind"] == object["kind"] && own["metadata"]["name"] == object["metadata"]["name"] && !is_elsewhere
         };
-        !self.objects.iter().any(is_same) && measure_fit(&object.to_string(), block.text) >= Some(self.shared_names)
+        !self.objects.iter().any(is_same) && self.fits_as_well(block, object)
+    }
+
+    fn fits_as_well(&self, block: Block<'_>, object: &Value) -> bool {
+        measure_fit(&object.to_string(), block.text) >= Some(self.shared_names)
     }
 }
 
@@ -89,6 +93,9 @@ impl Following {
             return None;
         }
         let block = Block::find(&self.run.page, guess.line)?;
+        // A copy of the file may have the same names, and go to another namespace.
+        let has_own_file = self.last_applies.get(&guess.file.absolute) == Some(&outcome.line);
+        let is_rival = if has_own_file { Guess::has_rival } else { Guess::fits_as_well };
         let changes = &outcome.facts.changes;
         for resource in BTreeSet::from_iter(changes.iter().map(|change| &change.resource)) {
             let of_resource = changes.iter().filter(|change| change.resource == *resource);
@@ -97,7 +104,7 @@ impl Following {
             for object in objects {
                 let namespace = object["metadata"]["namespace"].as_str();
                 let Some(name) = object["metadata"]["name"].as_str() else { continue };
-                if changed.contains(&(namespace, name)) && guess.has_rival(block, &object) {
+                if changed.contains(&(namespace, name)) && is_rival(guess, block, &object) {
                     return Some(format!("{resource}/{name}"));
                 }
             }

@@ -23,6 +23,8 @@ pub(super) enum Obstacle {
     LiveObject,
     /// The edit is made, but only after the command at this place has changed the file too.
     Rewrite(String),
+    /// The block is taken for the whole file, although it lacks this field of the old text.
+    LostField(String),
 }
 
 impl UnplacedExcerpt {
@@ -46,6 +48,7 @@ impl UnplacedExcerpt {
             Obstacle::LessLikelyFile(other) => {
                 format!("the block is taken for an edit of {file} alone, although it also fits {other}")
             }
+            Obstacle::LostField(field) => format!("the block replaces all of {file}, so that file loses `{field}`"),
             Obstacle::Rewrite(command) => {
                 format!(
                     "the block is put into {file} only after {command} has changed that file, and may undo the change"
@@ -64,6 +67,7 @@ impl UnplacedExcerpt {
             Obstacle::LiveObject => {
                 "name the file above the excerpt if that is an edit, or else use the directive `skip`"
             }
+            Obstacle::LostField(_) => "show the whole file; if the block is all of it, use the directive `file`",
             Obstacle::Rewrite(_) => "move the block below that command; if it is no edit, use the directive `skip`",
             Obstacle::OtherFile(_) | Obstacle::LessLikelyFile(_) => {
                 "name each file to edit, with its folder, above the block; if it is no edit, use the directive `skip`"
