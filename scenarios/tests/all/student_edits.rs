@@ -399,8 +399,8 @@ fn an_edit_reaches_a_script_and_the_configuration_of_a_cluster() {
 #[test]
 fn a_test_warns_of_blocks_that_may_not_be_meant_as_they_are_taken() {
     let apply = "kubectl apply -f dev";
-    let kustomize = "kubectl apply -k dev";
-    let write = "printf 'namePrefix: a-\\nresources: [service.yaml]\\n' > dev/kustomization.yaml";
+    let kustomize = "kubectl apply -k .";
+    let write = "cd dev && printf 'namePrefix: a-\\nresources: [service.yaml]\\n' > kustomization.yaml";
     let copy = format!("cp dev/web.yaml copy.yaml\nkubectl apply -n kube-public -f copy.yaml\n{apply}");
     let folder = write_two_stages("students-doubts");
     insta::assert_snapshot!(
@@ -411,4 +411,25 @@ fn a_test_warns_of_blocks_that_may_not_be_meant_as_they_are_taken() {
         ]
         .concat()
     );
+}
+
+#[test]
+fn a_block_that_explains_a_change_neither_repeats_nor_undoes_it() {
+    let apply = "kubectl apply -f dev";
+    let folder = write_two_stages("students-explanations");
+    let change = "sed -i 's/nginx:1.26/&-alpine/' dev/web.yaml";
+    let original = write_deployment("dev", 1);
+    let write = format!("cat <<EOF > dev/web.yaml\n{original}\nEOF");
+    let new = show("In `dev/web.yaml`", "image: nginx:1.26-alpine");
+    let old = show("Earlier it said", "image: nginx:1.26");
+
+    for (above, blocks, below) in [
+        (&*write, new.clone(), format!("{change}\n{apply}")),
+        (apply, new.clone(), format!("{change} && {apply}")),
+        (apply, new.clone(), format!("grep \"1.26'\" dev/web.yaml\n{apply}")),
+        (apply, format!("{new}```sh\ngrep image dev/web.yaml\n```\n{old}"), apply.to_owned()),
+        (&format!("{apply}\n{change}"), show("`dev/web.yaml` was", &original), apply.to_owned()),
+    ] {
+        assert_eq!(try_edit(&folder, above, &blocks, &below), "1 nginx:1.26-alpine []\n", "{above}\n{blocks}{below}");
+    }
 }

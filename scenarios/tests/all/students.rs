@@ -434,6 +434,8 @@ fn a_student_waits_for_a_loop_or_a_watch_that_ends_by_itself() {
         "while true; do kubectl logs slow | grep -q ready && break; sleep 5; done",
         "kubectl logs -f slow | grep -q ready",
         "kubectl logs -f slow | sed '/ready/q'",
+        "kubectl logs -f slow | grep -m1 ready | tee found",
+        "kubectl logs -f slow | grep -q ready\n```\nWhile that runs:\n```sh",
         "kubectl logs -f slow | grep -m1 never",
         "while true; do kubectl get configmaps | grep -q late && break; sleep 5; done",
         "while true; do kubectl get configmaps | grep -q never && break; sleep 5; done",

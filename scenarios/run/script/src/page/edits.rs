@@ -7,6 +7,7 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
+use super::check::in_copy;
 use super::excerpts::{Placement, is_ellipsis, place_excerpt};
 use super::manifests::applies;
 use super::paths::{UsedFile, is_name_of, strip_folder};
@@ -20,6 +21,8 @@ pub(super) struct Written {
     line: usize,
     /// Whether it is a manifest that `--dry-run` printed.
     generated: bool,
+    /// Courses with folders have many files of one name, such as `kustomization.yaml`, so a name alone replaces none.
+    has_folder: bool,
 }
 
 /// The file that a command writes.
@@ -27,7 +30,9 @@ pub(super) fn written(text: &str, line: usize) -> Option<(String, Written)> {
     let (before, file) = text.lines().next()?.rsplit_once('>')?;
     let file = file.trim().trim_start_matches("./");
     let plain = !before.ends_with('>') && !file.is_empty() && !file.contains([' ', '$', '<', '"', '\'', '&', '|']);
-    plain.then(|| (file.to_owned(), Written { line, generated: before.contains("--dry-run") }))
+    plain.then(|| {
+        (file.to_owned(), Written { line, generated: before.contains("--dry-run"), has_folder: file.contains('/') })
+    })
 }
 
 impl Following {
@@ -71,7 +76,7 @@ impl Following {
         line: usize,
     ) -> bool {
         let path = &file.path;
-        let Some(written) = self.written.get(&file.absolute).copied() else { return false };
+        let Some(written) = self.written.get(&file.absolute).filter(|it| !it.has_folder) else { return false };
         let old = session.read_file(at, path).filter(|_| written.generated);
         let object = old.and_then(|text| subject(&text));
         let since = self.find_last_write(file);
@@ -200,7 +205,28 @@ impl Following {
         let is_part_of = |content: &str| place_excerpt(content, block.text) == Placement::Quoted;
         self.quotes.contains(&(block.line, file.absolute.clone()))
             || is_part_of(unedited)
+            || self.before_previews.get(&file.absolute).is_some_and(|content| is_part_of(content))
             || self.rewrites.find_first_below(file, block.line).is_some_and(|it| is_part_of(&it.old_content))
+    }
+
+    /// Notes as quotes the excerpts that show what a command such as `sed -i` is about to do. A copy runs the command.
+    pub(super) fn note_announcements(
+        &mut self,
+        session: &Session,
+        at: TerminalId,
+        file: &UsedFile,
+        command: &str,
+        lines: &[usize],
+    ) {
+        let mut copy = session.clone();
+        in_copy(&mut copy, at, command);
+        let Some(result) = copy.read_file(at, &file.absolute) else { return };
+        let page = self.run.page.clone();
+        for block in lines.iter().filter_map(|line| Block::find(&page, *line)) {
+            if place_excerpt(&result, block.text) == Placement::Quoted {
+                self.note_quote(file, block.line);
+            }
+        }
     }
 
     fn note_quote(&mut self, file: &UsedFile, line: usize) {

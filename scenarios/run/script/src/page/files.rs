@@ -13,6 +13,7 @@ use super::editors::{Edited, Editor, list_opened_paths};
 use super::edits::{can_be_read, is_whole, written};
 use super::manifests::applies;
 use super::paths::{Reach, UsedFile, Walk, is_manifest_path, is_name_of, read_applies_of_script, strip_folder};
+use super::previews::may_change_files;
 use super::targets::{Block, Reading};
 use super::unsimulated;
 
@@ -78,6 +79,7 @@ impl Following {
         }
         for file in &files {
             if is_apply {
+                self.before_previews.remove(&file.absolute);
                 self.last_applies.insert(file.absolute.clone(), line);
             }
             self.compare_versions(session, at, file, line);
@@ -149,6 +151,9 @@ impl Following {
         }
         if takes_edits && file.reach != Reach::KustomizedFolder {
             excerpts.extend(self.list_unnamed_excerpts(file, line));
+        }
+        if !excerpts.is_empty() && may_change_files(command) {
+            self.note_announcements(session, at, file, command, &excerpts);
         }
         self.save_excerpts(session, at, file, &excerpts);
     }

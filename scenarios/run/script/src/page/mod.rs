@@ -267,6 +267,8 @@ pub(super) struct Following {
     rewrites: rewrites::Rewrites,
     /// For the absolute path of a file, the line down to which no unused block fits it.
     misfits_until: BTreeMap<String, usize>,
+    /// By absolute path, the old content of the files that are edited and not yet applied.
+    before_previews: BTreeMap<String, String>,
     /// Absolute paths of the files that commands have named, each with the line of the first.
     first_uses: BTreeMap<String, usize>,
     /// The same with the line of the latest command that has applied each.
@@ -393,6 +395,7 @@ impl Following {
             quotes: BTreeSet::new(),
             rewrites: rewrites::Rewrites::default(),
             misfits_until: BTreeMap::new(),
+            before_previews: BTreeMap::new(),
             first_uses: BTreeMap::new(),
             last_applies: BTreeMap::new(),
             unplaced: Vec::new(),

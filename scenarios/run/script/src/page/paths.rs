@@ -143,9 +143,21 @@ pub(super) fn read_applies_of_script(session: &Session, at: TerminalId, command:
     let is_shell = |word: &&str| matches!(*word, "." | "bash" | "sh" | "source") || word.starts_with('-');
     let path = command.split_whitespace().find(|word| !is_shell(word)).filter(|word| word.ends_with(".sh"))?;
     let script = session.read_file(at, path)?.replace("\\\n", " ");
-    let lines = script.lines().map(str::trim).filter(|line| !line.starts_with('#'));
-    let line = Vec::from_iter(lines.filter(|line| line.starts_with("cd ") || applies(line))).join("; ");
-    applies(&line).then_some(line)
+    // An indented line may depend on a condition.
+    let is_plain = |line: &&str| line.starts_with("cd ") || line.starts_with("kubectl ") && !line.contains(['>', '|']);
+    let others = Vec::from_iter(script.lines().filter(|line| !is_plain(line) && !line.starts_with('#')));
+    // The script may make or change a file itself.
+    let is_input = |file: &UsedFile| {
+        session.has_file(at, &file.path) && !others.iter().any(|line| line.contains(strip_folder(&file.path)))
+    };
+    let mut walk = Walk::start(session, at);
+    let mut lines = Vec::new();
+    for line in script.lines().filter(is_plain).filter(|line| line.starts_with("cd ") || applies(line)) {
+        if walk.list_files(line, &[]).iter().all(is_input) {
+            lines.push(line);
+        }
+    }
+    Some(lines.join("; ")).filter(|line| applies(line))
 }
 
 pub(super) fn is_manifest_path(path: &str) -> bool {

@@ -1,6 +1,6 @@
 //! Commands that look at a file between its edit and its apply, as `cat web.yaml` does. They must see the edit.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use page::{Command, Step};
 use simulation::session::Session;
@@ -9,11 +9,12 @@ use simulation::session::workstation::TerminalId;
 use super::Following;
 use super::check::in_copy;
 use super::edits::is_whole;
-use super::excerpts::measure_fit;
+use super::excerpts::{Placement, place_excerpt};
 use super::manifests::applies;
 use super::paths::{UsedFile, Walk, strip_folder};
 use super::targets::{Block, Reading};
 use super::unsimulated::written;
+use super::versions::has_objects_of;
 
 /// How the commands begin that print files.
 const VIEWERS: [&str; 10] =
@@ -38,31 +39,50 @@ impl Following {
         if !only_prints_files(text) {
             return;
         }
-        let mut paths = BTreeSet::from_iter(self.list_files_to_edit(command.line));
-        paths.retain(|path| may_reach(text, path));
-        paths.retain(|path| self.fits_new_block(session, at, path, command.line));
-        if paths.is_empty() || shows_unedited(session, at, text, command) {
+        let mut drafts = BTreeMap::new();
+        for path in self.list_files_to_edit(command.line) {
+            if may_reach(text, &path)
+                && let Some(draft) = self.draft_edits(session, at, &path, command.line)
+            {
+                drafts.insert(path, draft);
+            }
+        }
+        if drafts.is_empty() || expects_old_files(session, at, text, command, &drafts) {
             return;
         }
 
         let mut walk = Walk::start(session, at);
         walk.list_files(text, &[]);
-        for (file, apply) in self.choose_targets_ahead(walk, paths, command.line) {
+        for (file, apply) in self.choose_targets_ahead(walk, drafts.into_keys().collect(), command.line) {
+            if let Some(old) = session.read_file(at, &file.path) {
+                self.before_previews.entry(file.absolute.clone()).or_insert(old);
+            }
             self.update_file(session, at, &file, &apply, command.line, true);
         }
     }
 
-    /// Whether a block since the last apply fits a file. The blocks that do not fit are tried only once.
-    fn fits_new_block(&mut self, session: &Session, at: TerminalId, path: &str, line: usize) -> bool {
+    /// A file as it would be with all unused blocks since its last apply; `None` if they change nothing. Those blocks
+    /// are then not tried again.
+    fn draft_edits(&mut self, session: &Session, at: TerminalId, path: &str, line: usize) -> Option<String> {
         let since = self.misfits_until.get(path).max(self.last_applies.get(path)).copied();
-        let Some(content) = session.read_file(at, path) else { return false };
-        let blocks = self.run.page.steps.iter().filter_map(Block::of).filter(|block| !self.used.contains(&block.line));
-        let mut new = blocks.filter(|block| since < Some(block.line) && block.line < line);
-        let fits = new.any(|block| is_whole(block.text) || measure_fit(&content, block.text).is_some());
-        if !fits {
+        let content = session.read_file(at, path)?;
+        let mut draft: Option<String> = None;
+        for block in self.run.page.steps.iter().filter_map(Block::of) {
+            if Some(block.line) <= since || block.line > line || self.used.contains(&block.line) {
+                continue;
+            }
+            if !is_whole(block.text) {
+                if let Placement::Changed(new) = place_excerpt(draft.as_ref().unwrap_or(&content), block.text) {
+                    draft = Some(new);
+                }
+            } else if has_objects_of(block.text, &content) {
+                draft = Some(block.text.to_owned());
+            }
+        }
+        if draft.is_none() {
             self.misfits_until.insert(path.to_owned(), line);
         }
-        fits
+        draft
     }
 
     /// Lets the next applies decide on the blocks above a line. Returns their files among `paths`, with their texts.
@@ -104,7 +124,7 @@ fn only_prints_files(command: &str) -> bool {
     written(command).is_empty() && parts.all(|part| VIEWERS.iter().any(|viewer| part.starts_with(viewer)))
 }
 
-fn may_change_files(command: &str) -> bool {
+pub(super) fn may_change_files(command: &str) -> bool {
     let is_plain_kubectl = command.starts_with("kubectl ") && !command.contains(['&', ';', '>', '|']);
     !is_plain_kubectl && !only_prints_files(command)
 }
@@ -114,9 +134,23 @@ fn may_reach(command: &str, path: &str) -> bool {
     [strip_folder(path), "*", "$", " -r", " -R", "kustomize", ".sh"].iter().any(|sign| command.contains(sign))
 }
 
-/// Whether the page shows what a command prints without the edits, as below "first check the current value".
-fn shows_unedited(session: &Session, at: TerminalId, text: &str, command: &Command) -> bool {
-    let Some(shown) = &command.shown else { return false };
-    let (exit, _) = in_copy(&mut session.clone(), at, text);
-    exit.is_some_and(|exit| page::distance(&shown.text, &exit.stdout) == 0)
+/// Whether the page shows what a command prints without the edits, as below "first check the current value", or the
+/// command succeeds only without them, as `grep 'replicas: 1'` does.
+fn expects_old_files(
+    session: &Session,
+    at: TerminalId,
+    text: &str,
+    command: &Command,
+    drafts: &BTreeMap<String, String>,
+) -> bool {
+    let mut copy = session.clone();
+    let (Some(old), _) = in_copy(&mut copy, at, text) else { return false };
+    if let Some(shown) = &command.shown {
+        return page::distance(&shown.text, &old.stdout) == 0;
+    }
+    for (path, draft) in drafts {
+        copy.save_file(at, path, draft.as_bytes().to_vec());
+    }
+    let (new, _) = in_copy(&mut copy, at, text);
+    !command.fails && old.code == 0 && new.is_some_and(|new| new.code != 0)
 }

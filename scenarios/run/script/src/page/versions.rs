@@ -9,6 +9,7 @@ use simulation::session::workstation::TerminalId;
 use super::Following;
 use super::edits::is_whole;
 use super::paths::{UsedFile, is_name_of, strip_folder};
+use super::previews::may_change_files;
 use super::targets::Block;
 
 /// A block with the name of a file.
@@ -92,10 +93,17 @@ impl Following {
                 // Saving the block only at the next read would undo the commands in between.
                 session.save_file(at, &path, block.text.as_bytes().to_vec());
                 self.saved.insert(path, line);
-            } else {
+            } else if self.saved.contains_key(&path) || !session.has_file(at, &path) || !self.awaits_apply(&path) {
                 self.used.remove(&line);
             }
         }
+    }
+
+    /// Whether a command may have changed a file since its last apply. A page then shows the old text for comparison.
+    fn awaits_apply(&self, path: &str) -> bool {
+        let mut since = self.run.outcomes.values().filter(|it| Some(&it.line) > self.last_applies.get(path));
+        !self.editors.contains_key(path)
+            && since.any(|it| it.command.contains(strip_folder(path)) && may_change_files(&it.command))
     }
 }
 

@@ -74,7 +74,9 @@ fn stops_reading(words: &[String]) -> bool {
 /// real shell, kubectl then stays until it prints again, and the reader presses Ctrl-C.
 pub(super) fn has_stopped_reading(text: &str, running: &[Vec<String>]) -> bool {
     let survey = Survey::of(&["bash", "-c", text]);
-    survey.calls.last().is_some_and(|last| stops_reading(&list_words(last)))
+    // What follows `&&` or `;` does not run after Ctrl-C.
+    let last_calls = if text.contains("&&") || text.contains(';') { 1 } else { usize::MAX };
+    survey.calls.iter().rev().take(last_calls).any(|call| stops_reading(&list_words(call)))
         && running.iter().any(|words| program_lasts(words))
         && !running.iter().any(|words| stops_reading(words))
 }

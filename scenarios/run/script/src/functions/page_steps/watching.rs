@@ -158,7 +158,8 @@ pub(super) fn wait_for_condition(
     text: &str,
     command: &Command,
 ) -> Fallible<()> {
-    if !has_end_condition(text) || with(call, |following| is_kept_open(&following.run.page, command))? {
+    let page = with(call, |following| following.run.page.clone())?;
+    if !has_end_condition(text) || is_kept_open(&page, command) || goes_on_meanwhile(&page, command) {
         return Ok(());
     }
     let mut ahead = borrow(call.host).session()?.clone();
@@ -172,6 +173,12 @@ pub(super) fn wait_for_condition(
     }
     pass_until(call, ahead.now(), Test::Always, &mut || Ok(poll(call, process)?.is_some()))?;
     Ok(())
+}
+
+/// Whether the text below a command begins like "While the loop is running".
+fn goes_on_meanwhile(page: &Page, command: &Command) -> bool {
+    let Some(next) = page.commands().find(|next| next.line > command.line) else { return false };
+    page.text.lines().take(next.line - 1).skip(command.line).any(|line| line.starts_with("While "))
 }
 
 /// Whether the lesson has the reader go on in another terminal while a command runs.
