@@ -382,10 +382,24 @@ fn an_edit_is_not_made_before_the_lesson_gets_to_it() {
 }
 
 #[test]
+fn a_shown_quantity_tells_the_edited_file_from_the_old_one() {
+    let folder = Folder::new("students-quantity");
+    folder.write("a.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  cpu: 10m\n");
+    let apply = "```sh\nkubectl apply -f a.yaml\n```\n";
+    let edit = show("Set", "data: {cpu: 20m}");
+    for shown in ["  cpu: 10m", "  cpu: 20m"] {
+        let lesson = format!("{apply}{edit}```console\n$ grep cpu a.yaml 2>&1\n{shown}\n```\n{apply}");
+        assert_eq!(run(&folder, &lesson).lines().nth(3), Some(shown));
+    }
+}
+
+#[test]
 fn an_edit_reaches_a_script_and_the_configuration_of_a_cluster() {
     let folder = write_two_stages("students-other-readers");
     folder.write("deploy.sh", "set -e\ncd dev\nkubectl apply -f web.yaml\n");
-    assert_eq!(try_edit(&folder, "sh deploy.sh", &show("Set", "replicas: 2"), "sh deploy.sh"), "2 nginx:1.26 []\n");
+    for below in ["sh deploy.sh", "grep 'replicas: 2' dev/web.yaml\necho $HOME\nsh deploy.sh"] {
+        assert_eq!(try_edit(&folder, "sh deploy.sh", &show("Set", "replicas: 2"), below), "2 nginx:1.26 []\n");
+    }
 
     let nodes = "nodes:\n- role: control-plane\n- role: worker";
     folder.write("kind.yaml", &format!("kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n{nodes}\n"));

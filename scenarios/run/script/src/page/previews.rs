@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use page::{Command, Step};
+use page::{Command, Page, Step};
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
@@ -11,7 +11,7 @@ use super::check::in_copy;
 use super::edits::is_whole;
 use super::excerpts::{Placement, place_excerpt};
 use super::manifests::applies;
-use super::paths::{UsedFile, Walk, strip_folder};
+use super::paths::{UsedFile, Walk, read_applies_of_script, strip_folder};
 use super::targets::{Block, Reading};
 use super::unsimulated::written;
 use super::versions::has_objects_of;
@@ -19,6 +19,15 @@ use super::versions::has_objects_of;
 /// How the commands begin that print files.
 const VIEWERS: [&str; 10] =
     ["cat ", "diff ", "egrep ", "grep ", "head ", "kubectl kustomize", "kustomize build", "less ", "more ", "tail "];
+
+/// A later command that applies files.
+struct Apply<'a> {
+    command: &'a Command,
+    files: Vec<UsedFile>,
+    /// Those of its files that the current command may print.
+    previewed: Vec<UsedFile>,
+    walk: Walk<'a>,
+}
 
 impl Following {
     /// The absolute paths of the files with an unused block between their last apply and a line.
@@ -39,21 +48,28 @@ impl Following {
         if !only_prints_files(text) {
             return;
         }
+        let mut paths = BTreeSet::from_iter(self.list_files_to_edit(command.line));
+        paths.retain(|path| may_reach(text, path));
+        let page = self.run.page.clone();
+        let next_applies = list_next_applies(&page, session, at, paths, command.line);
         let mut drafts = BTreeMap::new();
-        for path in self.list_files_to_edit(command.line) {
-            if may_reach(text, &path)
-                && let Some(draft) = self.draft_edits(session, at, &path, command.line)
-            {
-                drafts.insert(path, draft);
+        for file in next_applies.iter().flat_map(|apply| &apply.previewed) {
+            if let Some(draft) = self.draft_edits(session, at, &file.absolute, command.line) {
+                drafts.insert(file.absolute.clone(), draft);
             }
         }
         if drafts.is_empty() || expects_old_files(session, at, text, command, &drafts) {
             return;
         }
 
-        let mut walk = Walk::start(session, at);
-        walk.list_files(text, &[]);
-        for (file, apply) in self.choose_targets_ahead(walk, drafts.into_keys().collect(), command.line) {
+        let mut previewed = Vec::new();
+        for apply in next_applies {
+            let reading = Reading { command: apply.command, files: &apply.files, takes_edits: true, walk: &apply.walk };
+            self.choose_targets(&reading, command.line);
+            previewed.extend(apply.previewed.into_iter().map(|file| (file, apply.command.text.clone())));
+        }
+        previewed.retain(|(file, _)| drafts.contains_key(&file.absolute));
+        for (file, apply) in previewed {
             if let Some(old) = session.read_file(at, &file.path) {
                 self.before_previews.entry(file.absolute.clone()).or_insert(old);
             }
@@ -84,43 +100,53 @@ impl Following {
         }
         draft
     }
+}
 
-    /// Lets the next applies decide on the blocks above a line. Returns their files among `paths`, with their texts.
-    fn choose_targets_ahead(
-        &mut self,
-        mut walk: Walk<'_>,
-        mut paths: BTreeSet<String>,
-        line: usize,
-    ) -> Vec<(UsedFile, String)> {
-        let page = self.run.page.clone();
-        let mut applied = Vec::new();
-        let mut is_below_apply = false;
-        for step in page.steps.iter().filter(|step| step.line() > line) {
-            let command = match step {
-                Step::Command(command) if command.skip.is_none() => command,
-                Step::File { .. } if is_below_apply => break,
-                _ => continue,
-            };
-            let mut files = walk.list_files(&command.text, &[]);
-            if walk.is_lost || paths.is_empty() {
-                break;
-            }
-            if applies(&command.text) {
-                is_below_apply = true;
-                self.choose_targets(&Reading { command, files: &files, takes_edits: true, walk: &walk }, line);
-                files.retain(|file| paths.remove(&file.absolute));
-                applied.extend(files.into_iter().map(|file| (file, command.text.clone())));
-            } else if may_change_files(&command.text) {
-                // That command may be the very edit which the block explains.
-                paths.retain(|path| !may_reach(&command.text, path));
-            }
+/// The applies below a line, down to the last of the `paths` or to the next edit.
+fn list_next_applies<'a>(
+    page: &'a Page,
+    session: &'a Session,
+    at: TerminalId,
+    mut paths: BTreeSet<String>,
+    line: usize,
+) -> Vec<Apply<'a>> {
+    let mut walk = Walk::start(session, at);
+    let mut found = Vec::new();
+    for step in page.steps.iter().filter(|step| step.line() > line) {
+        let command = match step {
+            Step::Command(command) if command.skip.is_none() => command,
+            Step::File { .. } if !found.is_empty() => break,
+            _ => continue,
+        };
+        let script = read_applies_of_script(session, at, &command.text);
+        let files = match &script {
+            // A script's `cd` does not move the terminal.
+            Some(applies) => walk.clone().list_files(applies, &[]),
+            None => walk.list_files(&command.text, &[]),
+        };
+        if walk.is_lost || paths.is_empty() {
+            break;
         }
-        applied
+        if script.is_some() || applies(&command.text) {
+            let mut previewed = files.clone();
+            previewed.retain(|file| !file.is_uncertain && paths.remove(&file.absolute));
+            found.push(Apply { command, files, previewed, walk: walk.clone() });
+        } else {
+            // Such a command may be the very edit which the block explains.
+            paths.retain(|path| !may_work_on(&command.text, path));
+        }
     }
+    found
+}
+
+/// Whether a command may open, copy or change a file.
+fn may_work_on(command: &str, path: &str) -> bool {
+    let is_writer = [" -i", " edit ", ".sh"].iter().any(|sign| command.contains(sign)) || !written(command).is_empty();
+    may_change_files(command) && (command.contains(strip_folder(path)) || is_writer && may_reach(command, path))
 }
 
 fn only_prints_files(command: &str) -> bool {
-    let mut parts = command.split(['&', ';']).map(str::trim).filter(|part| !part.is_empty());
+    let mut parts = command.split(';').flat_map(|part| part.split("&&")).map(str::trim).filter(|part| !part.is_empty());
     written(command).is_empty() && parts.all(|part| VIEWERS.iter().any(|viewer| part.starts_with(viewer)))
 }
 
@@ -145,12 +171,13 @@ fn expects_old_files(
 ) -> bool {
     let mut copy = session.clone();
     let (Some(old), _) = in_copy(&mut copy, at, text) else { return false };
-    if let Some(shown) = &command.shown {
-        return page::distance(&shown.text, &old.stdout) == 0;
-    }
     for (path, draft) in drafts {
         copy.save_file(at, path, draft.as_bytes().to_vec());
     }
-    let (new, _) = in_copy(&mut copy, at, text);
-    !command.fails && old.code == 0 && new.is_some_and(|new| new.code != 0)
+    let (Some(new), _) = in_copy(&mut copy, at, text) else { return false };
+    let Some(shown) = &command.shown else { return !command.fails && old.code == 0 && new.code != 0 };
+
+    // Both may match, because `cpu: 10m` looks like an age.
+    let matches = |output: &str| page::distance(&shown.text, output) == 0;
+    shown.text.trim() == old.stdout.trim() || matches(&old.stdout) && !matches(&new.stdout)
 }
