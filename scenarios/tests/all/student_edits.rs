@@ -293,6 +293,8 @@ fn a_block_restores_a_file_only_if_the_file_has_changed_above_it() {
 
     assert_eq!(try_edit(&folder, "rm dev/web.yaml", &directive, apply), "1 nginx:1.26 []\n");
     assert_eq!(try_edit(&folder, &format!("{change}\n{apply}"), &original, apply), "1 nginx:1.26 []\n");
+    let with_backup = format!("{change}\n{apply}\ncp dev/web.yaml backup");
+    assert_eq!(try_edit(&folder, &with_backup, &original, apply), "1 nginx:1.26 []\n");
     assert_eq!(try_edit(&folder, apply, &original, &format!("{change}\n{apply}")), "2 nginx:1.26 []\n");
 }
 

@@ -13,7 +13,7 @@ use super::editors::{Edited, Editor, list_opened_paths};
 use super::edits::{can_be_read, is_whole, written};
 use super::manifests::applies;
 use super::paths::{Reach, UsedFile, Walk, is_manifest_path, is_name_of, read_applies_of_script, strip_folder};
-use super::previews::may_change_files;
+use super::previews::may_work_on;
 use super::targets::{Block, Reading};
 use super::unsimulated;
 
@@ -79,6 +79,7 @@ impl Following {
         }
         for file in &files {
             if is_apply {
+                self.release_versions(session, at, file);
                 self.before_previews.remove(&file.absolute);
                 self.last_applies.insert(file.absolute.clone(), line);
             }
@@ -152,7 +153,7 @@ impl Following {
         if takes_edits && file.reach != Reach::KustomizedFolder {
             excerpts.extend(self.list_unnamed_excerpts(file, line));
         }
-        if !excerpts.is_empty() && may_change_files(command) {
+        if !excerpts.is_empty() && may_work_on(command, &file.absolute) {
             self.note_announcements(session, at, file, command, &excerpts);
         }
         self.save_excerpts(session, at, file, &excerpts);

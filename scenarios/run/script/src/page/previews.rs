@@ -140,7 +140,7 @@ fn list_next_applies<'a>(
 }
 
 /// Whether a command may open, copy or change a file.
-fn may_work_on(command: &str, path: &str) -> bool {
+pub(super) fn may_work_on(command: &str, path: &str) -> bool {
     let is_writer = [" -i", " edit ", ".sh"].iter().any(|sign| command.contains(sign)) || !written(command).is_empty();
     may_change_files(command) && (command.contains(strip_folder(path)) || is_writer && may_reach(command, path))
 }

@@ -81,6 +81,20 @@ impl Following {
         }
     }
 
+    /// Once a file is applied with other content, a block further down with its old text can restore it.
+    pub(super) fn release_versions(&mut self, session: &Session, at: TerminalId, file: &UsedFile) {
+        for (line, path) in std::mem::take(&mut self.versions_ahead) {
+            if path == file.absolute
+                && let Some(block) = Block::find(&self.run.page, line)
+                && session.read_file(at, &path).is_some_and(|content| !is_part_of(block.text, &content))
+            {
+                self.used.remove(&line);
+            } else {
+                self.versions_ahead.insert(line, path);
+            }
+        }
+    }
+
     /// A block that shows a file as it once was is an edit if the file has changed when the reader gets to the block.
     pub(super) fn recheck_versions(&mut self, session: &mut Session, at: TerminalId, command_line: usize) {
         let ahead = self.versions_ahead.split_off(&command_line);

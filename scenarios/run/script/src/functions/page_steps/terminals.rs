@@ -5,8 +5,7 @@ use simulation::assumptions::LessonAssumption;
 use simulation::session::Nanos;
 use simulation::session::workstation::TerminalId;
 
-use super::lasting::has_stopped_reading;
-use super::lasting::local_ports;
+use super::lasting::{has_stopped_reading, local_ports};
 use super::{filled, wait, with};
 use crate::call::Call;
 use crate::drive::{Test, pass_until, poll};
