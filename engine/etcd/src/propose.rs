@@ -159,6 +159,7 @@ impl<V: Value> Member<V> {
                 self.note_campaign(before, out);
             }
         }
+        let cause = out.cause();
         self.time_out(setup, out);
         let (retry, timeout) = (setup.settings.read_retry, setup.settings.request_timeout);
         match self.reads.overdue(now, retry, timeout) {
@@ -172,6 +173,8 @@ impl<V: Value> Member<V> {
                 self.fail_reads(EtcdError::Timeout, out);
             }
         }
+        // What follows has nothing to do with the requests that have just timed out.
+        out.because(cause);
         if self.leader_wait_ends(setup).is_some_and(|at| at <= now) {
             for client in self.watchers.leaderless() {
                 self.reply(client, self.response(Err(EtcdError::NoLeader)), out);

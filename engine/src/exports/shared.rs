@@ -499,6 +499,8 @@ pub mod protocol {
     }
     /// The records of a run.
     pub mod trace {
+        #[doc(hidden)]
+        pub use protocol::trace::{Awaited, Origin, Wait, WaitReason};
         pub use protocol::trace::{Fingerprint, Note, Record, Trace, TraceLevel, What};
 
         /// Records as JSON lines.

@@ -67,6 +67,10 @@ pub struct Account {
     #[doc(hidden)]
     #[serde(default)]
     pub details: details::Details,
+    /// Whether etcd's alarm `NOSPACE` is on. Empty if it never was.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Steps::is_empty")]
+    pub etcd_is_full: Steps<bool>,
 }
 
 impl Account {

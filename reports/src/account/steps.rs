@@ -38,6 +38,10 @@ impl<T> Steps<T> {
         self.0.drain(..self.0.len().saturating_sub(1));
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub fn changes(&self) -> &[(Nanos, T)] {
         &self.0
     }

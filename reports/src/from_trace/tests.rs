@@ -23,7 +23,7 @@ struct Run(Vec<Record>);
 impl Run {
     fn note(&mut self, ms: u64, cause: RecordId, note: Note) -> RecordId {
         let id = RecordId(self.0.len() as u64 + 1);
-        self.0.push(Record { id, at: Instant::START + Duration::from_millis(1_000 + ms), cause, note });
+        self.0.push(Record::new(id, Instant::START + Duration::from_millis(1_000 + ms), cause, note));
         id
     }
 

@@ -67,9 +67,10 @@ mod tests {
         let at = |seconds| Instant::START + Duration::from_secs(seconds);
         let record = |seconds, step, lost, lasted| {
             let (at_pod, lasted) = ("".into(), Duration::from_secs(lasted));
-            let passing = Passing { flow: "users".into(), step, at: at_pod, why: None, lost: [lost, 0, 0, 0], lasted };
+            let passing =
+                Passing { flow: "users".into(), step, at: at_pod, why: None, lost: [lost, 0, 0, 0], lasted, via: None };
             let note = Note::new(Agent::Traffic(1), What::Traffic(Box::new(passing)));
-            Record { id: RecordId(seconds), at: at(seconds), cause: RecordId(0), note }
+            Record::new(RecordId(seconds), at(seconds), RecordId(0), note)
         };
         let mut users = Users::new(Window { zero: at(0), end: at(60) });
         users.take(&record(1, TrafficStep::Begins, 0, 0));

@@ -88,6 +88,12 @@ fn object(record: &Record, zero: Instant, names: &mut Names<'_>, json: &mut Json
     json.text.push_str(if at < zero { "-" } else { "" });
     json.plain(at.abs_diff(zero));
     json.value("cause", record.cause.0);
+    if let Some(origin) = record.origin {
+        json.text("origin", origin.as_str());
+    }
+    if record.behind.0 != 0 {
+        json.value("behind", record.behind.0);
+    }
     json.key("by");
     names(note.by, json);
     json.text("what", what_name(&note.what));
@@ -181,6 +187,8 @@ pub fn what_name(what: &What) -> &'static str {
         What::Traffic(_) => "traffic",
         What::Webhook(_) => "webhook",
         What::Container(_) => "container",
+        What::Wait(_) => "wait",
+        What::Input { .. } => "input",
     }
 }
 
@@ -201,6 +209,11 @@ fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
         }
         What::Traffic(passing) => passing_fields(passing, json),
         What::Container(note) => container_fields(note, json),
+        What::Wait(wait) => {
+            json.text("reason", wait.awaited.reason().as_str());
+            json.text("awaited", wait.awaited.as_str());
+            json.value("length", wait.length.as_nanos());
+        }
         What::Scaling(scaling) => {
             json.value("current", scaling.current);
             json.value("proposed", scaling.proposed);
@@ -218,7 +231,7 @@ fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
         }
         What::Command { line } => json.text("line", line),
         What::Exited { code } => json.value("code", code),
-        What::Mark { text } | What::Remark { text } => json.text("text", text),
+        What::Mark { text } | What::Remark { text } | What::Input { text } => json.text("text", text),
         What::FaultBegan { fault } | What::FaultEnded { fault } => json.text("fault", fault),
         What::Request { from, verb, subresource } => {
             json.key("from");
@@ -272,6 +285,9 @@ fn passing_fields(passing: &Passing, json: &mut Json) {
     json.text_if_any("at", &passing.at);
     if let Some(why) = passing.why {
         json.text("why", why.as_str());
+    }
+    if let Some(node) = passing.via {
+        json.value("via", node);
     }
     if passing.step == TrafficStep::Lost {
         json.nested("lost", |json| {

@@ -71,7 +71,7 @@ impl Flow {
         lost: [u64; 4],
         lasted: Duration,
     ) -> Note {
-        let passing = Passing { flow: self.spec.name.clone(), step, at, why, lost, lasted };
+        let passing = Passing { flow: self.spec.name.clone(), step, at, why, lost, lasted, via: None };
         let what = What::Traffic(Box::new(passing));
         Note::about(Agent::Traffic(number + 1), Kind::Service, self.spec.service.clone(), what)
     }

@@ -408,7 +408,9 @@ impl Runtime {
             Effect::ExpectBoth(n, objects) => self.expectations.expect_both(key, n, objects, now),
             Effect::DeletionFailed(object) => self.expectations.deletion_observed(key, &object),
             Effect::Wrote(kind, version) => self.wrote(key, kind, version),
-            Effect::RequeueAfter(delay) => self.add_after(key.clone(), delay, ctx.out),
+            Effect::RequeueAfter(delay) | Effect::Wait(_, delay) | Effect::Repeat(_, delay) => {
+                self.add_after(key.clone(), delay, ctx.out)
+            }
             Effect::Note(what) => {
                 let (kind, subject) = (rules.subject)(key);
                 ctx.out.note(Note::about(self.agent, kind, subject, what));

@@ -10,11 +10,12 @@ use std::sync::Arc;
 
 use super::connection::{Call, Connection};
 use crate::agent::Agent;
-use crate::event::Effects;
+use crate::event::{Effects, Event};
 use crate::request::{ListOptions, WatchEvent, WatchKind};
 use crate::setup::Setup;
 use crate::status::Status;
 use crate::store::Store;
+use crate::trace::{Awaited, Note};
 use kernel::out::RecordId;
 use kernel::{Duration, Instant, Rng};
 use objects::{Key, Kind, Name, Object};
@@ -164,6 +165,23 @@ impl Informer {
             self.version = 0;
         }
         self.reflector.ended(status, agent, self.kind, setup, now)
+    }
+
+    /// Calls [`Informer::watch_ended`], records the back-off, and sets the timer `rewatch` for its end.
+    #[doc(hidden)]
+    pub fn plan_rewatch(
+        &mut self,
+        status: Option<&Status>,
+        agent: Agent,
+        rewatch: Event,
+        setup: &Setup,
+        out: &mut Effects,
+    ) {
+        let wait = self.watch_ended(status, agent, setup, out.now());
+        if wait > Duration::ZERO {
+            out.note(Note::wait(agent, (self.kind, Key::new("", "")), Awaited::Watch, wait));
+        }
+        out.after(wait, rewatch);
     }
 
     /// Whether the watch has this request number.

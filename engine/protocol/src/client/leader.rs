@@ -18,6 +18,7 @@ use super::routine::Outcome;
 use crate::agent::Agent;
 use crate::event::Effects;
 use crate::setup::Setup;
+use crate::trace::{Awaited, Note, Origin};
 use kernel::{Duration, Instant};
 use objects::{Key, Kind, Lease, Name, Object, ObjectMeta, ObjectReference};
 
@@ -152,7 +153,10 @@ impl LeaderElection {
             self.renewing_since = now;
         }
         if self.leading && now.since(self.renewing_since) >= self.election.renew_deadline {
-            return self.resign(connection, out);
+            return self.give_up(connection, out);
+        }
+        if self.tries > 0 {
+            out.because(Origin::Election.as_cause());
         }
         self.tries += 1;
         match self.observed.as_ref().filter(|(lease, _)| lease.holder == self.identity) {
@@ -235,6 +239,8 @@ impl LeaderElection {
             taken.acquired = lease.acquired;
         } else {
             taken.transitions = taken.transitions.saturating_add(1);
+            let waited = now.since(since);
+            out.note(Note::wait(self.agent, (Kind::Lease, self.key.clone()), Awaited::LeaderLease, waited));
         }
         self.write(taken, false, connection, out);
         Turn::Same
@@ -258,7 +264,7 @@ impl LeaderElection {
         }
         let deadline = self.renewing_since + self.election.renew_deadline;
         if now >= deadline {
-            return self.resign(connection, out);
+            return self.give_up(connection, out);
         }
         self.due = (now + self.election.retry).min(deadline);
         Turn::Same
@@ -273,6 +279,13 @@ impl LeaderElection {
     /// Handles SIGTERM.
     pub fn end(&mut self, connection: &mut Connection, out: &mut Effects) -> Turn {
         self.terminated = true;
+        self.resign(connection, out)
+    }
+
+    /// The renew deadline has passed.
+    fn give_up(&mut self, connection: &mut Connection, out: &mut Effects) -> Turn {
+        let waited = out.now().since(self.renewing_since);
+        out.note(Note::wait(self.agent, (Kind::Lease, self.key.clone()), Awaited::LeaseRenewal, waited));
         self.resign(connection, out)
     }
 

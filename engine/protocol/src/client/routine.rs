@@ -10,7 +10,7 @@ use std::sync::OnceLock;
 use super::connection::Call;
 use crate::assumption::AssumptionReport;
 use crate::status::Status;
-use crate::trace::What;
+use crate::trace::{Awaited, Origin, What};
 use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::{Key, Kind, ObjectReference, Text};
@@ -71,6 +71,12 @@ pub enum Effect {
     /// Report an assumption.
     #[doc(hidden)]
     Assume(Box<AssumptionReport>),
+    /// Requeue the key after a wait whose reason is known.
+    #[doc(hidden)]
+    Wait(Awaited, Duration),
+    /// Requeue the key for the next round of a periodic timer.
+    #[doc(hidden)]
+    Repeat(Origin, Duration),
 }
 
 /// The effects of a run, the first of which were carried out in earlier runs.

@@ -3,8 +3,12 @@
 
 mod fingerprint;
 pub mod note;
+mod origin;
 pub mod tracer;
+mod wait;
 
 pub use fingerprint::Fingerprint;
 pub use note::{Note, What};
+pub use origin::Origin;
 pub use tracer::{Record, Trace, TraceLevel};
+pub use wait::{Awaited, Wait, WaitReason};

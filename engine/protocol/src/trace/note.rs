@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::wait::{Awaited, Wait};
 use crate::agent::Agent;
 use crate::process::Ending;
 use crate::request::{Subresource, Throttling, Verb};
@@ -150,6 +151,14 @@ pub enum What {
     Webhook(Box<WebhookCall>),
     /// A hook, signal, probe result, exit or restart of one container of a pod.
     Container(Box<ContainerNote>),
+    /// A component waits.
+    #[doc(hidden)]
+    Wait(Wait),
+    /// The script changes something by other means than a command or a fault, for example the load of a workload.
+    #[doc(hidden)]
+    Input {
+        text: Arc<str>,
+    },
 }
 
 /// A step in the life of a container. Its creation, start and readiness are [`PodStep`]s.
@@ -231,6 +240,9 @@ pub struct Passing {
     pub lost: [u64; 4],
     /// From the first to the last lost request.
     pub lasted: Duration,
+    /// The number of the node whose rules have routed the first lost request.
+    #[doc(hidden)]
+    pub via: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -395,6 +407,12 @@ impl std::hash::Hash for Scheduling {
 }
 
 impl Note {
+    /// A note about a wait that concerns an object.
+    #[doc(hidden)]
+    pub fn wait(by: Agent, (kind, key): (Kind, Key), awaited: Awaited, length: Duration) -> Self {
+        Note::about(by, kind, key, What::Wait(Wait::new(awaited, length)))
+    }
+
     /// A note without an object.
     pub fn new(by: Agent, what: What) -> Self {
         Note { by, object: None, what, details: None }

@@ -4,6 +4,7 @@ use std::hash::{Hash, Hasher};
 
 use super::fingerprint::Fingerprint;
 use super::note::{Note, What};
+use super::origin::Origin;
 use crate::agent::Agent;
 use etcd::EtcdNote;
 use kernel::Instant;
@@ -21,6 +22,22 @@ pub struct Record {
     /// The id of the record that caused it; 0: none.
     pub cause: RecordId,
     pub note: Note,
+    /// Why the record has no cause.
+    #[doc(hidden)]
+    pub origin: Option<Origin>,
+    /// A second record that explains this one, usually by having held it up; 0: none.
+    #[doc(hidden)]
+    pub behind: RecordId,
+}
+
+impl Record {
+    /// `cause` may stand for an origin.
+    #[doc(hidden)]
+    pub fn new(id: RecordId, at: Instant, cause: RecordId, note: Note) -> Self {
+        let origin = Origin::of_cause(cause);
+        let cause = if origin.is_some() { RecordId(0) } else { cause };
+        Record { id, at, cause, note, origin, behind: RecordId(0) }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -31,6 +48,8 @@ pub struct Trace {
     /// The id of the first record kept.
     first: u64,
     next: u64,
+    /// Number of records that only explain other records.
+    explanations: u64,
     fingerprint: Fingerprint,
 }
 
@@ -42,6 +61,7 @@ impl Trace {
             landmarks: Vec::new(),
             first: 1,
             next: 1,
+            explanations: 0,
             fingerprint: Fingerprint::default(),
         }
     }
@@ -53,12 +73,12 @@ impl Trace {
     /// Adds a record; returns its id.
     #[inline]
     pub fn record(&mut self, at: Instant, cause: RecordId, note: Note) -> RecordId {
-        let id = self.count(at, cause, note.by, note.object.as_ref().map(|(kind, key)| (*kind, key)), &note.what);
+        let id = self.count(at, note.by, note.object.as_ref().map(|(kind, key)| (*kind, key)), &note.what);
         if is_landmark(&note.what) {
-            self.landmarks.push(Record { id, at, cause, note: note.clone() });
+            self.landmarks.push(Record::new(id, at, cause, note.clone()));
         }
         if self.level == TraceLevel::Full {
-            self.records.push(Record { id, at, cause, note });
+            self.records.push(Record::new(id, at, cause, note));
         }
         id
     }
@@ -76,26 +96,40 @@ impl Trace {
         if is_landmark(&what) {
             return self.record(at, cause, Note::about(by, object.0, object.1.clone(), what));
         }
-        let id = self.count(at, cause, by, Some(object), &what);
+        let id = self.count(at, by, Some(object), &what);
         if self.level == TraceLevel::Full {
-            self.records.push(Record { id, at, cause, note: Note::about(by, object.0, object.1.clone(), what) });
+            self.records.push(Record::new(id, at, cause, Note::about(by, object.0, object.1.clone(), what)));
         }
         id
     }
 
+    /// Sets [`Record::behind`] of the latest record.
+    #[doc(hidden)]
+    pub fn put_last_behind(&mut self, behind: RecordId) {
+        if let Some(last) = self.records.last_mut() {
+            last.behind = behind;
+        }
+    }
+
+    /// Number of records in the fingerprint. Unlike the ids, it does not depend on the level.
+    #[doc(hidden)]
+    pub fn count_steps(&self) -> u64 {
+        self.next - 1 - self.explanations
+    }
+
     /// Gives a record its id, and adds it to the fingerprint.
-    fn count(
-        &mut self,
-        at: Instant,
-        cause: RecordId,
-        by: Agent,
-        object: Option<(Kind, &Key)>,
-        what: &What,
-    ) -> RecordId {
+    ///
+    /// The fingerprint leaves out causes, waits and inputs, so that only a run with a full trace has to find them all.
+    fn count(&mut self, at: Instant, by: Agent, object: Option<(Kind, &Key)>, what: &What) -> RecordId {
         let id = RecordId(self.next);
         self.next += 1;
+        if matches!(what, What::Wait(_) | What::Input { .. }) {
+            self.explanations += 1;
+            return id;
+        }
+
         let hash = &mut self.fingerprint;
-        (at.as_nanos(), cause.0).hash(hash);
+        at.as_nanos().hash(hash);
         by.hash(hash);
         if let Some((kind, key)) = object {
             hash.write_u8(kind.index() as u8);

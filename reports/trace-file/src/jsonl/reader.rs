@@ -21,7 +21,7 @@ use protocol::setup::Setup;
 use protocol::trace::note::{
     Change, ContainerNote, ContainerStep, Passing, PodState, PodStep, Scaling, TrafficStep, WebhookCall,
 };
-use protocol::trace::{Note, Record, What};
+use protocol::trace::{Awaited, Note, Origin, Record, Wait, What};
 use protocol::traffic::Loss;
 
 mod fields;
@@ -115,7 +115,9 @@ impl Reader {
         let zero = self.zero.as_nanos();
         let at = Instant::from_nanos(zero.saturating_add_signed(fields.t));
         let (id, cause) = (RecordId(fields.id), RecordId(fields.cause));
-        Ok(Some(Record { id, at, cause, note: Note { by, object, what, details: fields.read_details() } }))
+        let note = Note { by, object, what, details: fields.read_details() };
+        let origin = word(Origin::ALL, Origin::as_str, &fields.origin).ok();
+        Ok(Some(Record { id, at, cause, note, origin, behind: RecordId(fields.behind) }))
     }
 
     fn agent(&self, name: &str) -> Option<Agent> {
@@ -178,6 +180,10 @@ impl Reader {
                 What::Pod { step: word(&words.steps, PodStep::as_str, &fields.step)?, detail: text(&fields.detail) }
             }
             "container" => What::Container(Box::new(self.container(fields)?)),
+            "wait" => {
+                What::Wait(Wait::new(word(Awaited::ALL, Awaited::as_str, &fields.awaited)?, nanos(fields.length)))
+            }
+            "input" => What::Input { text: text(&fields.text) },
             "leading" => What::Leading,
             "ended" => What::Ended { how: word(&words.endings, Ending::as_str, &fields.how)? },
             "restarting" => What::Restarting { after: nanos(fields.after) },
@@ -194,6 +200,7 @@ impl Reader {
                 why: Loss::ALL.into_iter().find(|why| why.as_str() == fields.why),
                 lost: Loss::ALL.map(|why| fields.lost.get(why.as_str()).copied().unwrap_or_default()),
                 lasted: nanos(fields.lasted),
+                via: fields.via,
             })),
             "webhook" => What::Webhook(Box::new(WebhookCall {
                 webhook: text(&fields.webhook),

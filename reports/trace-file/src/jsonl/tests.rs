@@ -19,6 +19,7 @@ use protocol::trace::Note;
 use protocol::trace::note::{
     ContainerNote, ContainerStep, Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall,
 };
+use protocol::trace::{Awaited, Origin, Wait};
 use protocol::traffic::Loss;
 
 const SCHEMA: &str = include_str!("../SCHEMA.md");
@@ -29,7 +30,7 @@ fn setup() -> Setup {
 
 fn written(note: Note) -> String {
     let setup = setup();
-    let record = Record { id: RecordId(7), at: Instant::from_nanos(1_500), cause: RecordId(3), note };
+    let record = Record::new(RecordId(7), Instant::from_nanos(1_500), RecordId(3), note);
     line(&record, Instant::from_nanos(1_000), &|agent| agent_name(&setup, agent))
 }
 
@@ -96,7 +97,7 @@ fn lines_are_as_documented() {
 #[test]
 fn what_happened_before_the_script_has_a_negative_time() {
     let note = Note::new(Agent::Script, What::Started);
-    let record = Record { id: RecordId(1), at: Instant::START, cause: RecordId(0), note };
+    let record = Record::new(RecordId(1), Instant::START, RecordId(0), note);
     let text = line(&record, Instant::from_nanos(12), &|agent| agent.name().to_owned());
     assert_eq!(text, r#"{"id":1,"t":-12,"cause":0,"by":"script","what":"started"}"#);
 }
@@ -111,7 +112,8 @@ fn packed_records_are_the_same_when_they_are_read_again() {
     let record = |(n, what): (usize, What)| {
         let (id, at) = (RecordId(n as u64 + 70), Instant::from_nanos(n as u64 * 1_000_000_007));
         let note = Note { by: AGENTS[n % AGENTS.len()], object: object(n), details: make_details(&what), what };
-        Record { id, at, cause: RecordId(n as u64 % 5), note }
+        let origin = Origin::ALL.get(n).copied();
+        Record { id, at, cause: RecordId(n as u64 % 5), note, origin, behind: RecordId(n as u64 % 3) }
     };
     let records: Vec<Record> = everything().into_iter().enumerate().map(record).collect();
     let mut packing = Packing::default();
@@ -147,7 +149,7 @@ fn many_lines_are_the_single_ones() {
     let mut single = String::new();
     for (n, what) in everything().into_iter().enumerate() {
         let note = Note::about(AGENTS[n % AGENTS.len()], Kind::Pod, Key::new("default", "a\"b"), what);
-        let record = Record { id: RecordId(n as u64), at: Instant::from_nanos(n as u64), cause: RecordId(0), note };
+        let record = Record::new(RecordId(n as u64), Instant::from_nanos(n as u64), RecordId(0), note);
         lines.add(&record);
         single += &(line(&record, zero, &|agent| agent_name(&setup, agent)) + "\n");
     }
@@ -198,6 +200,8 @@ fn the_schema_lists_every_value() {
     words.extend([Subresource::Status, Subresource::Scale].iter().chain(&parts).map(|part| part.as_str()));
     words.extend([Ending::Killed, Ending::Terminated, Ending::LeaseLost, Ending::DiskFull].map(Ending::as_str));
     words.push(Ending::OutOfMemory.as_str());
+    words.extend(Origin::ALL.iter().map(|origin| origin.as_str()));
+    words.extend(Awaited::ALL.iter().flat_map(|awaited| [awaited.as_str(), awaited.reason().as_str()]));
     words.extend(crate::packed::variants().into_iter().map(ContainerStep::as_str));
     for word in words {
         assert!(SCHEMA.contains(&format!("`{word}`")), "{word} is not in the schema");
@@ -371,6 +375,7 @@ fn next(what: &What) -> Option<What> {
             at: "a/b".into(),
             why: Some(Loss::Reset),
             lost: [1, 2, 3, 4],
+            via: Some(1),
             lasted: Duration::ZERO,
         })),
         What::Traffic(_) => What::Webhook(Box::new(WebhookCall {
@@ -384,7 +389,9 @@ fn next(what: &What) -> Option<What> {
             note.period = Some(Duration::from_secs(10));
             What::Container(Box::new(note))
         }
-        What::Container(_) => return None,
+        What::Container(_) => What::Wait(Wait::new(Awaited::Watch, Duration::from_secs(2))),
+        What::Wait(_) => What::Input { text: "demand".into() },
+        What::Input { .. } => return None,
     })
 }
 
@@ -436,7 +443,7 @@ fn without_optional_fields(what: &What) -> Option<What> {
         }
         What::Traffic(passing) => {
             let step = TrafficStep::Begins;
-            What::Traffic(Box::new(Passing { step, at: none(), why: None, ..*passing }))
+            What::Traffic(Box::new(Passing { step, at: none(), why: None, via: None, ..*passing }))
         }
         _ => return None,
     })

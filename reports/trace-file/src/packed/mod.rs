@@ -138,6 +138,8 @@ impl Packing {
         record.note.object.pack(out);
         record.note.what.pack(out);
         record.note.details.pack(out);
+        record.origin.pack(out);
+        out.number(record.behind.0);
         let length = (out.bytes.len() - start - LENGTH) as u32;
         if let Some(place) = out.bytes.get_mut(start..start + LENGTH) {
             place.copy_from_slice(&length.to_le_bytes());
@@ -201,7 +203,9 @@ impl Packing {
             let (by, object) = Packed::unpack(&mut record)?;
             if wanted.is_about(&object) {
                 let (what, details) = Packed::unpack(&mut record)?;
-                take(Record { id, at: *at, cause, note: Note { by, object, what, details } });
+                let origin = Packed::unpack(&mut record)?;
+                let behind = RecordId(record.number()?);
+                take(Record { id, at: *at, cause, note: Note { by, object, what, details }, origin, behind });
             }
         }
         Some(())

@@ -15,6 +15,7 @@ use protocol::trace::note::{
     Change, ContainerNote, ContainerStep, Passing, PodState, PodStep, RequestDetails, Scaling, Scheduling, TrafficStep,
     WebhookCall, What,
 };
+use protocol::trace::{Awaited, Origin, Wait};
 use protocol::traffic::Loss;
 
 /// Variants without a value, with one (`Name(x)`), or with named fields; each with its number.
@@ -87,6 +88,8 @@ variants!(What:
     22 Traffic(passing),
     23 Webhook(call),
     24 Container(note),
+    25 Wait(wait),
+    26 Input { text },
 );
 
 variants!(EtcdNote:
@@ -202,7 +205,7 @@ fields!(CpuMemory: cpu, memory);
 fields!(PodState: phase, bound, ready, deleting, failing);
 fields!(Scheduling: node, message, evaluated, explanation);
 fields!(Scaling: current, proposed, replicas, held, measured, age);
-fields!(Passing: flow, step, at, why, lost, lasted);
+fields!(Passing: flow, step, at, why, lost, lasted, via);
 fields!(WebhookCall: webhook, outcome, took);
 fields!(RequestDetails: user, version, dry_run, throttling, queued);
 fields!(Throttling: wait, qps);
@@ -254,6 +257,29 @@ impl Packed for ContainerNote {
         note.code = Packed::unpack(from)?;
         note.period = Packed::unpack(from)?;
         Some(note)
+    }
+}
+
+impl Packed for Wait {
+    fn pack(&self, out: &mut Packer) {
+        assert_eq!(Awaited::ALL.get(self.awaited as usize), Some(&self.awaited), "every wait is listed at its number");
+        out.byte(self.awaited as u8);
+        self.length.pack(out);
+    }
+
+    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
+        let awaited = *Awaited::ALL.get(usize::from(from.byte()?))?;
+        Some(Wait::new(awaited, Packed::unpack(from)?))
+    }
+}
+
+impl Packed for Origin {
+    fn pack(&self, out: &mut Packer) {
+        out.byte(*self as u8);
+    }
+
+    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
+        Origin::ALL.get(usize::from(from.byte()?)).copied()
     }
 }
 

@@ -18,6 +18,9 @@ pub struct Fields<'a> {
     pub t: i64,
     pub cause: u64,
     #[serde(borrow)]
+    pub origin: Text<'a>,
+    pub behind: u64,
+    #[serde(borrow)]
     pub by: Text<'a>,
     #[serde(borrow)]
     pub what: Text<'a>,
@@ -105,6 +108,10 @@ pub struct Fields<'a> {
     pub failing: bool,
     pub after: Option<u64>,
     pub period: Option<u64>,
+    #[serde(borrow)]
+    pub awaited: Text<'a>,
+    pub length: Option<u64>,
+    pub via: Option<u32>,
     pub pods: Option<u64>,
     pub current: Option<i64>,
     pub proposed: Option<i64>,

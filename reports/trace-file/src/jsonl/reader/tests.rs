@@ -18,7 +18,8 @@ fn every_record_type_is_read_as_it_was_written() {
         for by in [Agent::Script, Agent::Kubectl(3), Agent::Kubelet(1), Agent::Traffic(1), Agent::Etcd(0)] {
             let object = Some((Kind::Pod, Key::new("default", "web \"1\"\n")));
             let note = Note { by, object, what: what.clone(), details: super::super::tests::make_details(&what) };
-            let record = Record { id: RecordId(7), at: Instant::START, cause: RecordId(3), note };
+            let record = Record::new(RecordId(7), Instant::START, RecordId(3), note);
+            let record = Record { origin: Some(protocol::trace::Origin::Check), behind: RecordId(2), ..record };
             let text = line(&record, Instant::from_nanos(5), &|agent| agent_name(&setup, agent));
             assert_eq!(again(&setup, &text), text);
         }

@@ -175,7 +175,7 @@ mod tests {
     fn records(ids: std::ops::Range<u64>, text: &'static str) -> Vec<Record> {
         ids.map(|id| {
             let note = Note::new(Agent::Script, What::Remark { text: format!("{text} {id:1000}").into() });
-            Record { id: RecordId(id), at: Instant::START + Duration::from_millis(id), cause: RecordId(id / 2), note }
+            Record::new(RecordId(id), Instant::START + Duration::from_millis(id), RecordId(id / 2), note)
         })
         .collect()
     }
