@@ -17,6 +17,7 @@ mod api_clients;
 mod api_services;
 mod assumptions;
 mod balancer;
+mod causes;
 mod certificates;
 mod component_logs;
 mod components;
@@ -83,7 +84,7 @@ use protocol::process::{Process, Processes};
 use protocol::request::Delivery;
 use protocol::scripted::Scripts;
 use protocol::setup::Setup;
-use protocol::trace::{Note, Record, Trace};
+use protocol::trace::{Note, Origin, Record, Trace, TraceLevel};
 use scheduler::{Scheduler, SchedulerEvent};
 
 /// The end of the watch with this number is the signal to create the first objects of a cluster.
@@ -104,6 +105,10 @@ pub struct World {
     queue: Queue<Queued>,
     /// What has happened, and why.
     trace: Trace,
+    /// The cause of what the world does now: that of the present event, or an input of the script.
+    cause: RecordId,
+    /// What is remembered to explain later records; empty without a full trace.
+    causes: causes::Causes,
     /// Number of events so far.
     handled: u64,
     /// The memory of `Effects`, kept between events to save allocations; empty in between.
@@ -204,6 +209,8 @@ impl World {
             now: Instant::START,
             queue: Queue::new(setup.shuffle_ties),
             trace: Trace::new(setup.trace),
+            cause: Origin::Script.as_cause(),
+            causes: causes::Causes::new(setup.trace == TraceLevel::Full),
             handled: 0,
             buffer: Vec::new(),
             rest: rest::Rest::new(&setup),
@@ -250,8 +257,10 @@ impl World {
             setup,
         };
 
-        world.adopt_pods();
-        world.switch_on();
+        world.because(Origin::Boot.as_cause(), |world| {
+            world.adopt_pods();
+            world.switch_on();
+        });
         world
     }
 
@@ -284,7 +293,12 @@ impl World {
 ///
 /// Every event of a run passes here. The `inline` attributes keep what is rare out of the code for what is frequent.
 impl World {
+    #[inline]
     fn handle(&mut self, queued: Queued) {
+        if self.causes.are_wanted { self.handle_with_causes(queued) } else { self.handle_event(queued) }
+    }
+
+    fn handle_event(&mut self, queued: Queued) {
         self.handled += 1;
 
         let all_processes_work = self.processes.none_has_ended() && self.hanging.is_empty() && self.starved.is_empty();
@@ -318,7 +332,7 @@ impl World {
         let Some(event) = self.arrives(event, incarnation, cause) else { return };
         let Some(event) = self.hold_up(event, cause, incarnation) else { return };
 
-        self.dispatch(event, cause);
+        self.because(cause, |world| world.dispatch(event, cause));
     }
 
     /// Passes an event to its component. These five are in every cluster, and get most events.

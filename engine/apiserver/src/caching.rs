@@ -19,13 +19,13 @@ use super::{
 };
 use etcd::{Reply, Response, WatchReply};
 use kernel::{Duration, Endpoint, Instant};
-use objects::{Kind, Object};
+use objects::{Key, Kind, Object};
 use protocol::client::{Agent, informer};
 use protocol::event::{Effects, EtcdValue, Event};
 use protocol::request::{Answer, Body, Delivery, ListOptions, Request, Verb, WatchEvent};
 use protocol::setup::Setup;
 use protocol::status::Status;
-use protocol::trace::{Note, What};
+use protocol::trace::{Awaited, Note, What};
 use std::sync::Arc;
 
 /// First wait of the cacher's reflector, with a random factor of 1 to 2; Kubernetes: client-go reflector.go.
@@ -95,10 +95,11 @@ impl ApiServer {
 
     /// What a request waited for is filled: a list reads from it, a creation goes through admission.
     fn resume(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
-        match self.in_flight.get(&id).map(|flight| flight.request.verb) {
-            Some(Verb::Create) => self.proceed(id, setup, out),
-            Some(_) => self.list(id, out),
-            None => {}
+        let Some(flight) = self.in_flight.get(&id) else { return };
+        out.because(flight.record);
+        match flight.request.verb {
+            Verb::Create => self.proceed(id, setup, out),
+            _ => self.list(id, out),
         }
     }
 
@@ -129,7 +130,9 @@ impl ApiServer {
         let jitter = setup
             .rng("kube-apiserver", "refill", kind.name(), self.storage.client.place(out.now().as_nanos()))
             .below(1_000_000);
-        out.after(REFILL + REFILL.fraction(jitter, 1_000_000), Event::ApiServer(self.me, ApiServerEvent::Refill(kind)));
+        let wait = REFILL + REFILL.fraction(jitter, 1_000_000);
+        out.note(Note::wait(Agent::ApiServer(self.me), (kind, Key::new("", "")), Awaited::WatchCache, wait));
+        out.after(wait, Event::ApiServer(self.me, ApiServerEvent::Refill(kind)));
     }
 
     fn caught_up(&mut self, kind: Kind, revision: u64, out: &mut Effects) {

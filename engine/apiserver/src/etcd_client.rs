@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
 
 use super::ApiServerEvent;
 use etcd::{Code, EtcdError, EtcdEvent, KeyRange, Reply, Request, Response, WatchReply, WatchRequest};
+use kernel::out::RecordId;
 use kernel::{Duration, Endpoint};
 use objects::Kind;
 use protocol::event::{Effects, EtcdValue, Event};
@@ -106,6 +107,7 @@ struct Open {
     /// Whether it was sent to `member`; otherwise it waits for a connection.
     sent: bool,
     member: u8,
+    cause: RecordId,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -223,9 +225,9 @@ impl EtcdClient {
         let Connection { state, member, .. } = self.connection(group);
         let sent = state == State::Ready;
         if sent {
-            self.send(id, group, request.clone(), Duration::ZERO, out);
+            self.send_to(member, id, request.clone(), Duration::ZERO, out);
         }
-        self.open.insert(id, Open { group, request, sent, member });
+        self.open.insert(id, Open { group, request, sent, member, cause: out.cause() });
     }
 
     /// The revision of the next write, unless another one overtakes it or fails. Among many, that is only an estimate.
@@ -434,7 +436,11 @@ impl EtcdClient {
     }
 
     fn send(&self, id: u64, group: u8, request: Request<EtcdValue>, delay: Duration, out: &mut Effects) {
+        // A request that has waited for a connection keeps its own cause.
+        let before = out.cause();
+        out.because(self.open.get(&id).map_or(before, |open| open.cause));
         self.send_to(self.connection(group).member, id, request, delay, out);
+        out.because(before);
     }
 
     fn send_to(&self, member: u8, id: u64, request: Request<EtcdValue>, delay: Duration, out: &mut Effects) {
@@ -473,7 +479,6 @@ mod tests {
     use super::*;
     use etcd::{KeyRange, RangeReply, RangeRequest};
     use kernel::Instant;
-    use kernel::out::RecordId;
     use protocol::profiles;
 
     #[test]

@@ -113,7 +113,7 @@ use protocol::event::{Effects, Event};
 use protocol::request::{Answer, Body, Delivery, Reply, Request, Subresource, Verb};
 use protocol::setup::{Setup, TraceLevel};
 use protocol::status::Status;
-use protocol::trace::{Note, What};
+use protocol::trace::{Awaited, Note, What};
 pub use protocol::{request, status};
 
 /// One process of kube-apiserver.
@@ -247,7 +247,11 @@ impl ApiServer {
 
     /// Handles the messages of the etcd client, and keeps their buffer for the next ones.
     fn hear_all(&mut self, mut heard: Vec<etcd_client::Heard>, setup: &Setup, out: &mut Effects) {
-        heard.drain(..).for_each(|one| self.heard(one, setup, out));
+        let cause = out.cause();
+        for one in heard.drain(..) {
+            out.because(cause);
+            self.heard(one, setup, out);
+        }
         self.heard = heard;
     }
 }
@@ -572,7 +576,9 @@ fn send_reply(flight: InFlight, result: Result<Answer, Status>, out: &mut Effect
     // client-go repeats a request that got no seats, and its caller never sees the 429.
     if flight.retry_after > 0 && flow_control::is_retried(&request) {
         request.options.retries += 1;
-        return out.after(Duration::from_secs(flight.retry_after.into()), Event::Retry(request));
+        let wait = Duration::from_secs(flight.retry_after.into());
+        out.note(Note::wait(request.agent, (request.kind, request.key.clone()), Awaited::Seat, wait));
+        return out.after(wait, Event::Retry(request));
     }
 
     let mut warnings = flight.warnings;

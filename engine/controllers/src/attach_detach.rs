@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim};
 use kernel::sort::SharedSort;
+use protocol::trace::Awaited;
 use serde_json::json;
 
 use super::caches::Caches;
@@ -251,7 +252,7 @@ impl Controller for AttachDetachController {
             routine.ask(|| Effect::Assume(Box::new(report)));
         }
         if let Some(left) = inputs.left {
-            routine.ask(|| Effect::RequeueAfter(left));
+            routine.ask(|| Effect::Wait(Awaited::Volume, left));
         }
         Ok(done)
     }

@@ -21,6 +21,7 @@ use protocol::client::routine::{Routine, Step};
 use protocol::client::{Agent, WorkQueue};
 use protocol::flags::ManagerFlags;
 use protocol::setup::Setup;
+use protocol::trace::Awaited;
 
 pub trait Controller {
     /// The component that sends its requests and events.
@@ -103,6 +104,12 @@ pub trait Controller {
     /// Called once per [`Controller::PERIOD`].
     fn tick(&mut self, _caches: &Caches, _wake: &mut Wake<'_>) {}
 
+    /// The record of the change that a key is about to be reconciled for, if a timer has enqueued the key.
+    #[doc(hidden)]
+    fn find_cause(&self, _key: &Key) -> Option<RecordId> {
+        None
+    }
+
     /// Whether further ticks would find nothing to do until a change reaches [`Controller::concerns`]. It is asked
     /// after a tick that has left no work, if only outcomes count.
     #[doc(hidden)]
@@ -160,7 +167,7 @@ pub struct Wake<'a> {
     pub(super) queue: &'a mut WorkQueue,
     pub(super) expectations: &'a mut Expectations,
     /// Keys to enqueue after a delay.
-    pub(super) later: Vec<(Key, Duration)>,
+    pub(super) later: Vec<(Key, Awaited, Duration)>,
     /// Keys whose back-off and own writes are forgotten.
     pub(super) forgotten: Vec<Key>,
     /// Events to record outside of a reconcile.
@@ -175,7 +182,12 @@ impl Wake<'_> {
 
     /// Enqueues a key after a delay.
     pub fn later(&mut self, key: Key, after: Duration) {
-        self.later.push((key, after));
+        self.wait(key, Awaited::Requeue, after);
+    }
+
+    /// The same, with the reason for the trace.
+    pub(crate) fn wait(&mut self, key: Key, awaited: Awaited, length: Duration) {
+        self.later.push((key, awaited, length));
     }
 
     /// Observes an expected creation.

@@ -518,8 +518,8 @@ impl ControllerManager {
     fn watch_ended(&mut self, number: u64, status: Option<&Status>, setup: &Setup, out: &mut Effects) {
         let me = self.me();
         let Some(informer) = self.caches.watched_by(number) else { return };
-        let delay = informer.watch_ended(status, Agent::ControllerManager(me), setup, out.now());
-        out.after(delay, Event::ControllerManager(me, ControllerManagerEvent::Rewatch(informer.kind)));
+        let rewatch = Event::ControllerManager(me, ControllerManagerEvent::Rewatch(informer.kind));
+        informer.plan_rewatch(status, Agent::ControllerManager(me), rewatch, setup, out);
     }
 }
 

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use super::caches::Caches;
 use super::contract::{Controller, View, Wake};
 use super::deployment::whole_seconds;
+use kernel::out::RecordId;
 use kernel::sort::SharedSort;
 use kernel::{Duration, Instant};
 use objects::{Condition, Key, Kind, Name, Object, Phase, Pod};
@@ -39,6 +40,8 @@ pub struct PodGarbageCollector {
     quarantine: BTreeMap<Name, Instant>,
     /// False from a check that found no missing node until a node or its pod shows otherwise.
     may_have_orphans: bool,
+    /// The records of the deletions of nodes that have left pods behind.
+    deletions: BTreeMap<Name, RecordId>,
 }
 
 impl Default for PodGarbageCollector {
@@ -49,6 +52,7 @@ impl Default for PodGarbageCollector {
             deleting: BTreeSet::new(),
             quarantine: BTreeMap::new(),
             may_have_orphans: true,
+            deletions: BTreeMap::new(),
         }
     }
 }
@@ -84,6 +88,10 @@ impl Controller for PodGarbageCollector {
     fn concerns(&mut self, kind: Kind, change: &Change, caches: &Caches, _wake: &mut Wake<'_>) {
         if kind != Kind::Pod {
             self.may_have_orphans |= change.new.is_none();
+            let node = &change.object().meta().name;
+            if change.new.is_none() && caches.pods().on_node(node).next().is_some() {
+                self.deletions.insert(node.clone(), change.cause);
+            }
             return;
         }
         let [before, node] = [&change.old, &change.new].map(|pod| pod.as_deref()?.as_pod()?.node.as_ref());
@@ -116,12 +124,18 @@ impl Controller for PodGarbageCollector {
         }
     }
 
+    #[doc(hidden)]
+    fn find_cause(&self, key: &Key) -> Option<RecordId> {
+        if key.namespace.is_empty() { self.deletions.get(&key.name).copied() } else { None }
+    }
+
     fn can_sleep(&self, _caches: &Caches) -> bool {
         !self.may_have_orphans
     }
 
     fn inputs(&mut self, key: &Key, caches: &Caches, _view: View<'_>) -> Option<Inputs> {
         if key.namespace.is_empty() {
+            self.deletions.remove(&key.name);
             let pods = caches.pods().on_node(&key.name).cloned().collect();
             return Some(Inputs::Node(key.name.clone(), pods));
         }

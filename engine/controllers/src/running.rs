@@ -58,7 +58,7 @@ impl<C: Controller> Running<C> {
     pub fn new(controller: C) -> Self {
         let queue = C::FIRST_WAIT
             .map_or(WorkQueue::with_longest_wait(C::LONGEST_WAIT), |first| WorkQueue::by_item(first, C::LONGEST_WAIT));
-        let runtime = Runtime::new(C::AGENT, C::SOURCE, queue);
+        let runtime = Runtime::new(C::AGENT, C::subject, C::SOURCE, queue);
         Running { controller, inputs: Vec::new(), runtime, workers: C::WORKERS, period: C::PERIOD }
     }
 
@@ -197,6 +197,7 @@ impl<C: Controller> Running<C> {
                 return self.runtime.pause(key, pause, ctx.out);
             }
         }
+        let cause = self.controller.find_cause(&key).unwrap_or(cause);
         if !self.runtime.begin(&key, cause, Self::RULES, ctx) {
             return;
         }

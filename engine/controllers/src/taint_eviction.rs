@@ -23,6 +23,7 @@ use protocol::client::connection::Call;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Routine, Step};
 use protocol::request::{DeleteOptions, Patch, Subresource};
+use protocol::trace::Awaited;
 
 /// Maximum number of attempts to delete a pod. Kubernetes: retries.
 const TRIES: usize = 5;
@@ -90,7 +91,7 @@ impl Controller for TaintEvictionController {
     fn reconcile(&self, inputs: &Inputs, routine: &mut Routine<'_>) -> Step<()> {
         match inputs {
             Inputs::Wait(rest) => {
-                routine.ask(|| Effect::RequeueAfter(*rest));
+                routine.ask(|| Effect::Wait(Awaited::Toleration, *rest));
                 Ok(())
             }
             Inputs::Evict(key) => evict(key, routine),
@@ -172,7 +173,7 @@ impl TaintEvictionController {
 
     fn set_timer(&mut self, key: Key, timer: Timer, wake: &mut Wake<'_>) {
         if !self.evicted.contains(&key) {
-            wake.later(key.clone(), timer.due.since(wake.now()));
+            wake.wait(key.clone(), Awaited::Toleration, timer.due.since(wake.now()));
             self.timers.insert(key, timer);
         }
     }

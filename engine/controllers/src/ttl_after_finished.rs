@@ -16,6 +16,7 @@ use protocol::client::connection::Call;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::request::{DeleteOptions, Propagation};
+use protocol::trace::Awaited;
 
 #[derive(Clone, Copy, Debug)]
 pub struct TtlAfterFinishedController;
@@ -54,7 +55,7 @@ impl Controller for TtlAfterFinishedController {
         match left(object.as_resource::<Job>(), routine.now()) {
             None => return Ok(()),
             Some(wait) if wait > Duration::ZERO => {
-                routine.ask(|| Effect::RequeueAfter(wait));
+                routine.ask(|| Effect::Wait(Awaited::TimeToLive, wait));
                 return Ok(());
             }
             Some(_) => {}
@@ -69,7 +70,7 @@ impl Controller for TtlAfterFinishedController {
         match left(fresh.as_resource::<Job>(), routine.now()) {
             None => return Ok(()),
             Some(wait) if wait > Duration::ZERO => {
-                routine.ask(|| Effect::RequeueAfter(wait));
+                routine.ask(|| Effect::Wait(Awaited::TimeToLive, wait));
                 return Ok(());
             }
             Some(_) => {}

@@ -29,6 +29,7 @@ use protocol::client::connection::Call;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Routine, Step};
 use protocol::request::Patch;
+use protocol::trace::Awaited;
 
 /// On a claim: the CSI driver that expands its in-tree volume.
 const RESIZER: &str = "volume.kubernetes.io/storage-resizer";
@@ -183,9 +184,9 @@ impl Controller for VolumeResizer {
                 }
                 let text = || format!("External resizer is resizing volume {}", expansion.volume.meta.name);
                 routine.event(&expansion.about, EventType::Normal, "Resizing", text);
-                routine.ask(|| Effect::RequeueAfter(takes));
+                routine.ask(|| Effect::Wait(Awaited::Volume, takes));
             }
-            Action::Wait(left) => routine.ask(|| Effect::RequeueAfter(left)),
+            Action::Wait(left) => routine.ask(|| Effect::Wait(Awaited::Volume, left)),
             Action::Finish(growth) => finish_expansion(expansion, growth, routine)?,
         }
         Ok(())

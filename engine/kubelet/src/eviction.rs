@@ -82,6 +82,15 @@ impl Kubelet {
         }
     }
 
+    /// Makes the fault that has taken this resource from the node, if there is one, the cause of what follows.
+    pub(super) fn blame_pressure(&self, pressure: Pressure, out: &mut Effects) {
+        if let Some(cause) = self.machine_causes.pressure
+            && self.evictions.bases.keys().any(|signal| signal.pressure() == pressure)
+        {
+            out.because(cause);
+        }
+    }
+
     /// Starts the monitoring if there is something to monitor.
     pub(super) fn start_evictions(&mut self, setup: &Setup, out: &mut Effects) {
         self.evictions.began = out.now();
@@ -166,6 +175,7 @@ impl Kubelet {
             return Some(victim);
         }
         let threshold = thresholds[*due.first()?];
+        self.blame_pressure(threshold.signal.pressure(), out);
         let message = format!("Attempting to reclaim {}", threshold.signal.resource());
         self.record_node_event(EventType::Warning, "EvictionThresholdMet", message, out);
         if threshold.signal.pressure() == Pressure::Disk {

@@ -139,7 +139,7 @@ pub struct Kubelet {
     pods: Workers,
     relist: Relist,
     /// Events of containers while no kubelet ran.
-    missed_events: Vec<(Uid, PodEvent)>,
+    missed_events: Vec<(Uid, PodEvent, RecordId)>,
     /// Containers that ended with the machine's power, as recorded on its disk.
     lost_containers: BTreeMap<Uid, LostContainers>,
     /// Pods that this process has found on the node, until it has checked that they still fit.
@@ -153,6 +153,7 @@ pub struct Kubelet {
     running: bool,
     images: Images,
     evictions: Evictions,
+    machine_causes: records::MachineCauses,
     shutting_down: Option<ShuttingDown>,
     static_pods: StaticPods,
     /// While the container runtime is stopped: when the node reports that.
@@ -254,6 +255,7 @@ impl Kubelet {
             running: true,
             images: Images::new(images, setup.kubelet.registry_pull),
             evictions: Evictions::default(),
+            machine_causes: records::MachineCauses::default(),
             shutting_down: None,
             static_pods: StaticPods::default(),
             runtime_down: None,
@@ -289,8 +291,8 @@ impl Kubelet {
                 }
                 let delivery = out.cause();
                 for mut change in changes {
-                    // The pods of a list have no write as their cause.
-                    if change.cause == RecordId::default() {
+                    // After a boot, a pod starts again whatever was written meanwhile.
+                    if self.lost_containers.contains_key(&change.object().meta().uid) {
                         change.cause = delivery;
                     }
                     self.pod_changed(change, setup, out);
@@ -299,6 +301,7 @@ impl Kubelet {
                     self.consider_resizes(setup, out);
                 }
                 if self.informer.synced() && !before {
+                    out.because(delivery);
                     self.clean_up(setup, out);
                     self.readmit(setup, out);
                     self.sync_mirrors(setup, out);
@@ -395,13 +398,13 @@ impl Kubelet {
                 worker.report_component(self.index, setup, out);
             }
         }
-        self.missed_events.push((uid, event));
+        self.missed_events.push((uid, event, out.cause()));
     }
 
     fn watch_broke(&mut self, status: Option<&Status>, setup: &Setup, out: &mut Effects) {
         self.other_watches.broken();
-        let wait = self.informer.watch_ended(status, self.agent(), setup, out.now());
-        out.after(wait, Event::Kubelet(self.index, KubeletEvent::Rewatch));
+        let rewatch = Event::Kubelet(self.index, KubeletEvent::Rewatch);
+        self.informer.plan_rewatch(status, self.agent(), rewatch, setup, out);
     }
 
     fn replied(&mut self, reply: Reply, setup: &Setup, out: &mut Effects) {

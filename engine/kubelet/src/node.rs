@@ -21,6 +21,7 @@ use protocol::client::connection::Call;
 use protocol::event::{Effects, Event};
 use protocol::request::{Answer, Patch, Request};
 use protocol::setup::{NodeSpec, Setup};
+use protocol::trace::Origin;
 
 /// The state of the node's registration, lease and status.
 #[derive(Clone, Debug)]
@@ -164,10 +165,7 @@ impl Kubelet {
                 let number = self.connection.send(self.agent(), Call::get(Kind::Node, key), Duration::ZERO, out);
                 self.requests.insert(number, Purpose::OwnNode);
             }
-            Err(_) => {
-                let wait = Duration::from_secs(1);
-                out.after(wait, Event::Kubelet(self.index, KubeletEvent::Register));
-            }
+            Err(_) => self.retry_after(Duration::from_secs(1), KubeletEvent::Register, out),
             Ok(answer) => self.is_registered(&answer, setup, out),
         }
     }
@@ -179,7 +177,7 @@ impl Kubelet {
                 self.node.was_ready = answer.object().and_then(|node| node.as_node()).is_some_and(Node::ready);
                 self.is_registered(&answer, setup, out);
             }
-            Err(_) => out.after(Duration::from_secs(1), Event::Kubelet(self.index, KubeletEvent::Register)),
+            Err(_) => self.retry_after(Duration::from_secs(1), KubeletEvent::Register, out),
         }
     }
 
@@ -304,6 +302,7 @@ impl Kubelet {
     fn note_runtime(&mut self, out: &mut Effects) {
         let (.., is_down) = self.basis(out.now());
         if self.node.compared.is_some_and(|(.., was_down)| was_down != is_down) {
+            out.because(self.machine_causes.runtime.unwrap_or(out.cause()));
             self.node.ready = self.node.ready.map(|_| second(out.wall()));
             self.node_event(if is_down { "NodeNotReady" } else { "NodeReady" }, out);
         }
@@ -314,6 +313,7 @@ impl Kubelet {
         for (n, pressure) in Pressure::ALL.into_iter().enumerate() {
             let under = self.evictions.under(pressure);
             if self.node.pressures[n].0 != under {
+                self.blame_pressure(pressure, out);
                 self.node.pressures[n] = (under, second(out.wall()));
                 self.node_event(pressure.words(under).2, out);
             }
@@ -359,7 +359,7 @@ impl Kubelet {
                     self.node.failed_renewals = (self.node.failed_renewals + 1) % LEASE_ATTEMPTS;
                     wait = if self.node.failed_renewals == 0 { setup.profile.kubelet.lease_renew } else { LEASE_RETRY };
                 }
-                out.after(wait, Event::Kubelet(self.index, KubeletEvent::RenewLease));
+                self.retry_after(wait, KubeletEvent::RenewLease, out);
             }
         }
     }
@@ -400,6 +400,7 @@ impl Kubelet {
             self.read_node_again(out);
         }
         (self.node.last_renewal, self.node.failed_renewals) = (Some(out.now()), 0);
+        out.because(Origin::Heartbeat.as_cause());
         out.after(self.wait_for_renewal(setup), Event::Kubelet(self.index, KubeletEvent::RenewLease));
     }
 

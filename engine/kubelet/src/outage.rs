@@ -90,7 +90,7 @@ impl Kubelet {
     }
 
     pub(super) fn start(&mut self, setup: &Setup, out: &mut Effects) {
-        out.note(Note::new(self.agent(), What::Started));
+        let started = out.note(Note::new(self.agent(), What::Started));
         self.running = true;
         if !self.resumes {
             self.record_node_event(EventType::Normal, "Starting", "Starting kubelet.".to_owned(), out);
@@ -106,17 +106,26 @@ impl Kubelet {
         for uid in found {
             self.with_worker(uid, setup, out, PodWorker::find_again);
         }
-        for (uid, event) in std::mem::take(&mut self.missed_events) {
-            self.pod_event(uid, event, setup, out);
-        }
+        self.handle_missed_events(setup, out);
         if !self.resumes {
             self.adopt_static_pods(setup, out);
         }
         self.read_directory(setup, out);
+        out.because(started);
         self.start_evictions(setup, out);
         self.start_collecting(setup, out);
         self.register(setup, out);
         self.informer.start(self.agent(), &mut self.connection, out);
+    }
+
+    /// Handles what the containers have done while the kubelet or the runtime did not run.
+    pub(super) fn handle_missed_events(&mut self, setup: &Setup, out: &mut Effects) {
+        let before = out.cause();
+        for (uid, event, cause) in std::mem::take(&mut self.missed_events) {
+            out.because(cause);
+            self.pod_event(uid, event, setup, out);
+        }
+        out.because(before);
     }
 
     /// Removes pods that no longer exist in the API server.

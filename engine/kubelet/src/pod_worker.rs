@@ -26,6 +26,7 @@ use objects::Object;
 use objects::event::EventType;
 use objects::pod::same;
 use protocol::kubelet::PodEvent;
+use protocol::trace::Awaited;
 use protocol::trace::note::PodStep;
 
 /// What requests a sync.
@@ -52,9 +53,9 @@ impl PodWorker {
     }
 
     /// Lets the work queue request a sync at a time, unless another sync begins before.
-    fn enqueue_sync(&mut self, due: Instant, ctx: &mut Context<'_, '_>) {
+    fn enqueue_sync(&mut self, awaited: Awaited, due: Instant, ctx: &mut Context<'_, '_>) {
         self.syncs.due = due;
-        ctx.after(due.since(ctx.out.now()), self.uid, PodEvent::Retry);
+        self.wait(awaited, due.since(ctx.out.now()), PodEvent::Retry, ctx);
     }
 
     /// A second request can shorten the grace period only until the termination has begun.
@@ -125,7 +126,7 @@ impl PodWorker {
         match self.stage {
             // The kubelet decides about a resize right after this, and the sync should know the decision.
             Stage::Active if has_changed && !was_found && self.resize.is_some() => {
-                self.enqueue_sync(ctx.out.now(), ctx)
+                self.enqueue_sync(Awaited::PodSync, ctx.out.now(), ctx)
             }
             Stage::Active if needs_sync => self.request_sync(ctx),
             // The earlier kubelet may not have sent the last status.
@@ -140,7 +141,8 @@ impl PodWorker {
         let (Some(seconds), Some(since)) = (self.pod().spec.api.active_deadline_seconds, self.admitted) else { return };
         let left = (since + Duration::from_secs(seconds.max(0) as u64)).since(ctx.out.wall());
         let now = ctx.out.now();
-        ctx.after(ctx.relist.next_tick_of_sync_loop(now + left).since(now), self.uid, PodEvent::Deadline);
+        let length = ctx.relist.next_tick_of_sync_loop(now + left).since(now);
+        self.wait(Awaited::ActiveDeadline, length, PodEvent::Deadline, ctx);
     }
 
     fn exceed_deadline(&mut self, ctx: &mut Context<'_, '_>) {
@@ -312,7 +314,8 @@ impl PodWorker {
             self.begin_sync_after_relist(ctx);
         } else if let Some(wait) = self.draw_wait_in_queue(&sync, ctx) {
             let due = ctx.relist.next_tick_of_sync_loop(now + wait);
-            self.enqueue_sync(sync.probed_at.map_or(due, |at| at.min(due)), ctx);
+            let awaited = if sync.error.is_some() { Awaited::Retry } else { Awaited::PodSync };
+            self.enqueue_sync(awaited, sync.probed_at.map_or(due, |at| at.min(due)), ctx);
         }
     }
 

@@ -44,7 +44,8 @@ impl PodWorker {
         }
         self.event(EventType::Normal, "Pulling", format!("Pulling image \"{image}\""), n, ctx);
         self.note(PodStep::PullStarted, &image, ctx);
-        self.syncs.active_mut().pull = Some(Pull { queued: ctx.out.now(), began: ctx.out.now(), size: 0 });
+        self.syncs.active_mut().pull =
+            Some(Pull { queued: ctx.out.now(), began: ctx.out.now(), size: 0, cause: ctx.out.cause() });
         if ctx.images.take_turn(self.uid, images::at_once(ctx.setup)) {
             self.pull(n, ctx);
         }
@@ -65,6 +66,8 @@ impl PodWorker {
         let image = self.locate(n).1.image.clone();
         let Some(pull) = &mut self.syncs.active_mut().pull else { return };
         pull.began = ctx.out.now();
+        // The pull before it in the queue may belong to any other pod.
+        ctx.out.because(pull.cause);
         self.pulls += 1;
         if !ctx.images.may_pull(ctx.out.now()) {
             return self.pulled(n, Some("pull QPS exceeded"), ctx);
@@ -95,7 +98,7 @@ impl PodWorker {
     }
 
     fn pulled(&mut self, n: usize, error: Option<&str>, ctx: &mut Context<'_, '_>) {
-        let Some(Pull { queued, began, size }) = self.syncs.active_mut().pull.take() else { return };
+        let Some(Pull { queued, began, size, .. }) = self.syncs.active_mut().pull.take() else { return };
         let image = self.locate(n).1.image.clone();
         self.give_up_pull(ctx);
         if let Some(error) = error {

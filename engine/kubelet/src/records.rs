@@ -4,19 +4,52 @@
 //! Models: nothing of Kubernetes.
 
 use kernel::Duration;
+use kernel::out::RecordId;
 use objects::event::EventType;
 use objects::text::common;
-use objects::{Kind, Text};
+use objects::{Key, Kind, Text};
+use protocol::event::{Effects, Event};
+use protocol::kubelet::{KubeletEvent, PodEvent};
 use protocol::trace::note::{ContainerNote, ContainerStep, PodStep};
-use protocol::trace::{Note, What};
+use protocol::trace::{Awaited, Note, TraceLevel, What};
 
-use super::Context;
 use super::state::{Ending, KILLED, MIN_GRACE, PodWorker, StopStep, exit_reason};
+use super::{Context, Kubelet};
 
 pub(super) const POST_START: &str = "postStart";
 pub(super) const PRE_STOP: &str = "preStop";
 
+/// The records of the last changes to the machine, which the kubelet notices only in its periodic checks.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct MachineCauses {
+    pub pressure: Option<RecordId>,
+    pub runtime: Option<RecordId>,
+}
+
+impl Kubelet {
+    #[doc(hidden)]
+    pub fn machine_causes(&mut self) -> &mut MachineCauses {
+        &mut self.machine_causes
+    }
+
+    /// Sets the timer for the next attempt of a request about the node that has failed.
+    pub(super) fn retry_after(&self, wait: Duration, event: KubeletEvent, out: &mut Effects) {
+        out.note(Note::wait(self.agent(), (Kind::Node, Key::new("", &self.name)), Awaited::Retry, wait));
+        out.after(wait, Event::Kubelet(self.index, event));
+    }
+}
+
 impl PodWorker {
+    /// Records a wait, and sets the timer for its end.
+    pub(super) fn wait(&self, awaited: Awaited, length: Duration, event: PodEvent, ctx: &mut Context<'_, '_>) {
+        let before = ctx.out.cause();
+        if length > Duration::ZERO && ctx.setup.trace == TraceLevel::Full {
+            ctx.out.note(Note::wait(ctx.agent(), (Kind::Pod, self.object.key()), awaited, length));
+        }
+        ctx.after(length, self.uid, event);
+        ctx.out.because(before);
+    }
+
     pub(super) fn note(&self, step: PodStep, detail: &str, ctx: &mut Context<'_, '_>) {
         let what = What::Pod { step, detail: common(detail) };
         ctx.out.note(Note::about(ctx.agent(), Kind::Pod, self.object.key(), what));

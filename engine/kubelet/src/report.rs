@@ -12,6 +12,7 @@ use objects::{Condition, Kind, Object, Pod, PodStatus, condition};
 use protocol::client::connection::Call;
 use protocol::kubelet::PodEvent;
 use protocol::request::{DeleteOptions, Patch, Subresource};
+use protocol::trace::Awaited;
 
 /// Interval of the status manager's syncs; Kubernetes: syncPeriod.
 const SYNC: Duration = Duration::from_secs(10);
@@ -53,7 +54,7 @@ impl PodWorker {
 
     /// Schedules a report for the status manager's next sync, after a failure. Kubernetes: syncPeriod, 10 s.
     fn report_later(&mut self, ctx: &mut Context<'_, '_>) {
-        ctx.after(SYNC, self.uid, PodEvent::Report);
+        self.wait(Awaited::StatusSync, SYNC, PodEvent::Report, ctx);
     }
 
     /// Whether another client has set the ready pod to not ready. Kubernetes: needsReconcile.
@@ -90,7 +91,7 @@ impl PodWorker {
             return self.delete(ctx);
         }
         if self.reporting.under_way.is_some() {
-            self.reporting.again = true;
+            self.reporting.again = Some(ctx.out.cause());
             return;
         }
         // The first sync will report the pod.
@@ -154,7 +155,8 @@ impl PodWorker {
 
     fn after_report(&mut self, ctx: &mut Context<'_, '_>) {
         let was_last = self.reporting.under_way.take().is_some_and(|sent| sent.progress == Progress::Finished);
-        if std::mem::take(&mut self.reporting.again) {
+        if let Some(cause) = self.reporting.again.take() {
+            ctx.out.because(cause);
             return self.report_now(ctx);
         }
         if was_last && !self.reporting.final_stored {

@@ -41,9 +41,7 @@ impl Kubelet {
     }
 
     pub(super) fn runtime_back(&mut self, setup: &Setup, out: &mut Effects) {
-        for (uid, event) in std::mem::take(&mut self.missed_events) {
-            self.pod_event(uid, event, setup, out);
-        }
+        self.handle_missed_events(setup, out);
     }
 
     /// The pods that the runtime has, each with the present state of its containers.

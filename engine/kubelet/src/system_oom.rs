@@ -63,6 +63,7 @@ impl Kubelet {
         let scores = self.pods.values().flat_map(|worker| worker.oom_scores(capacity, now));
         let Some((_, uid, n)) = scores.max() else { return };
         let Some(name) = self.pods.get(&uid).map(|worker| worker.locate(n).1.name.clone()) else { return };
+        self.blame_pressure(Signal::Memory.pressure(), out);
         let pid = 2_000 + (hash_bytes(name.as_bytes()) ^ uid.0 as u64) % 60_000;
         let message = format!("System OOM encountered, victim process: {name}, pid: {pid}");
         self.record_node_event(EventType::Warning, "SystemOOM", message, out);

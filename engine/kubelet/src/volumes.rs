@@ -5,6 +5,7 @@
 //! Left out, in the limits as "mounted one after the other": volumes that are mounted concurrently.
 
 use protocol::kubelet::PodEvent;
+use protocol::trace::Awaited;
 use std::net::Ipv4Addr;
 
 use super::state::{PodWorker, Step};
@@ -73,7 +74,7 @@ impl PodWorker {
             wait = wait.times(2).min(longest);
         }
         self.mounts_failed += 1;
-        ctx.after(wait, self.uid, PodEvent::Mount);
+        self.wait(Awaited::Retry, wait, PodEvent::Mount, ctx);
     }
 
     fn end_wait_for_volumes(&mut self, ctx: &mut Context<'_, '_>) {

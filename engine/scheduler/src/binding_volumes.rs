@@ -18,6 +18,7 @@ use protocol::client::connection::Call;
 use protocol::event::{Effects, Event};
 use protocol::request::{Answer, Patch, Subresource};
 use protocol::status::Status;
+use protocol::trace::{Awaited, Note};
 
 /// Interval between checks of the claims. – Kubernetes: BindPodVolumes' poll, 1 s.
 const POLL: Duration = Duration::from_secs(1);
@@ -102,6 +103,8 @@ impl Scheduler {
         let Some(prebinding) = self.prebindings.get_mut(&uid) else { return };
         prebinding.next = (out.now() + POLL).min(prebinding.deadline);
         let next = prebinding.next;
+        let pod = (Kind::Pod, prebinding.binding.pod.key.clone());
+        out.note(Note::wait(self.agent(), pod, Awaited::VolumeBinding, next.since(out.now())));
         out.at(next, Event::Scheduler(self.me(), SchedulerEvent::CheckVolumes(uid.into())));
     }
 
@@ -128,7 +131,6 @@ impl Scheduler {
         match self.all_bound(prebinding) {
             Ok(true) => {
                 if let Some(prebinding) = self.prebindings.remove(&uid) {
-                    out.because(prebinding.binding.cause);
                     self.bind(prebinding.binding, out);
                 }
             }

@@ -26,7 +26,7 @@ use protocol::request::{Answer, Patch, Subresource};
 use protocol::setup::Setup;
 use protocol::status::Status;
 use protocol::trace::note::Scheduling;
-use protocol::trace::{Note, TraceLevel, What};
+use protocol::trace::{Awaited, Note, TraceLevel, What};
 
 /// A cycle whose decision is made but has not taken effect yet.
 #[derive(Clone, Debug)]
@@ -61,6 +61,9 @@ impl Scheduler {
             let Some(waiting) = self.queue.pop() else { return };
             let (pod, uid) = (waiting.pod.clone(), waiting.pod.uid);
             out.because(waiting.cause);
+            if waiting.has_backed_off {
+                out.note(Note::wait(self.agent(), (Kind::Pod, pod.key.clone()), Awaited::Scheduling, Duration::ZERO));
+            }
             out.note(Note::about(self.agent(), Kind::Pod, pod.key.clone(), What::Reconcile));
             if pod.deleting {
                 if let Some(object) = object_of(&self.informers.pods, &pod) {

@@ -266,8 +266,8 @@ impl Scheduler {
     fn watch_ended(&mut self, number: u64, status: Option<&Status>, setup: &Setup, out: &mut Effects) {
         let (me, agent) = (self.me(), self.agent());
         if let Some(informer) = self.informers.of_watch(number) {
-            let wait = informer.watch_ended(status, agent, setup, out.now());
-            out.after(wait, Event::Scheduler(me, SchedulerEvent::Rewatch(informer.kind)));
+            let rewatch = Event::Scheduler(me, SchedulerEvent::Rewatch(informer.kind));
+            informer.plan_rewatch(status, agent, rewatch, setup, out);
         }
     }
 

@@ -40,6 +40,8 @@ pub(super) struct Waiting {
     /// What last moved it to the active queue.
     pub(super) cause: RecordId,
     pub(super) woken: Woken,
+    /// Whether it has waited out a back-off since its last attempt.
+    pub(super) has_backed_off: bool,
     rejected_by: Vec<Plugin>,
     /// The PreEnqueue plugin that holds it back.
     gate: Option<Plugin>,
@@ -104,6 +106,7 @@ impl SchedulingQueue {
             rejections: 0,
             errors: 0,
             cause: ctx.cause,
+            has_backed_off: false,
             woken: Woken::Added,
             rejected_by: Vec::new(),
             gate: None,
@@ -187,9 +190,11 @@ impl SchedulingQueue {
         let Some(waiting) = self.pods.get_mut(&uid) else { return };
         waiting.since = ctx.now;
         waiting.order = order;
+        waiting.has_backed_off = false;
         if plugins.is_empty() {
             waiting.errors += 1;
             waiting.woken = Woken::Error;
+            waiting.cause = ctx.cause;
             return self.requeue(uid, ctx);
         }
         waiting.rejections += 1;
@@ -256,6 +261,7 @@ impl SchedulingQueue {
             let queue = if errors { &self.error_backoff } else { &self.backoff };
             let over: Vec<Uid> = queue.iter().take_while(|(ends, _)| over(ends)).map(|(_, rank)| rank.3).collect();
             for uid in over {
+                self.known_mut(uid).has_backed_off = true;
                 self.take_out(uid);
                 self.put(uid, Place::Active, ctx);
             }

@@ -111,7 +111,11 @@ impl World {
         {
             self.check_started_container(node, key, self.trace.next_id());
         }
-        self.trace.record(self.now, cause, note);
+        if self.causes.are_wanted {
+            self.record_explained(cause, note);
+        } else {
+            self.trace.record(self.now, cause, note);
+        }
     }
 
     /// The latency of the next message on a link.

@@ -32,6 +32,14 @@ pub(super) enum Target {
 }
 
 impl Target {
+    /// The targets whose faults keep a process from running.
+    pub fn list_stops(process: Process) -> Vec<Target> {
+        match process {
+            Process::Kubelet(node) => vec![Target::NoPower(node), Target::ShutDown(node), Target::Down(process)],
+            _ => vec![Target::Down(process)],
+        }
+    }
+
     pub fn of(part: &Fault) -> Self {
         match part {
             Fault::Down { process, .. } => Target::Down(*process),
@@ -157,6 +165,11 @@ impl ActiveFaults {
     /// The parts with a target, the latest last.
     pub fn parts_of<'a>(&'a self, target: &Target) -> impl DoubleEndedIterator<Item = &'a Fault> + use<'a> {
         self.parts_of.get(target).into_iter().flat_map(|faults| faults.values()).flatten()
+    }
+
+    /// The faults with a target, the latest last.
+    pub fn ids_of<'a>(&'a self, target: &Target) -> impl Iterator<Item = FaultId> + use<'a> {
+        self.parts_of.get(target).into_iter().flat_map(|faults| faults.keys().copied())
     }
 
     pub fn has(&self, target: &Target) -> bool {

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use apiserver::ApiServerEvent;
 use apiserver::tokens::{self, Claims, ISSUER};
 use container::{HttpRequest, Reply};
-use kernel::out::RecordId;
 use kubelet::inside::MountedToken;
 use objects::{Key, Kind, Pod, Uid};
 use protocol::assumption::AssumptionKind;
@@ -47,7 +46,7 @@ impl World {
     /// Lets an API server find out when its jobs end with its new size or speed.
     pub(super) fn plan_api_work(&mut self, number: u8) {
         if self.apiservers.get_mut(usize::from(number)).is_some_and(|server| server.must_plan_again(self.now)) {
-            self.now_at(Event::ApiServer(number, ApiServerEvent::Worked), RecordId(0));
+            self.now_at(Event::ApiServer(number, ApiServerEvent::Worked), self.cause);
         }
     }
 
@@ -63,7 +62,7 @@ impl World {
     }
 
     pub fn answer_request(&mut self, from: Caller, reply: Reply) {
-        self.now_at(Event::Inside(Box::new(InsideEvent::Answer(from, reply))), RecordId(0));
+        self.now_at(Event::Inside(Box::new(InsideEvent::Answer(from, reply))), self.cause);
     }
 
     /// Whether an API server runs and does not hang.

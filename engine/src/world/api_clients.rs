@@ -138,7 +138,7 @@ impl World {
             stopped: false,
         });
         let group = self.api_clients.len() as u8 - 1;
-        self.now_at(Event::ApiClients(ApiClientsEvent::Look(group)), RecordId(0));
+        self.now_at(Event::ApiClients(ApiClientsEvent::Look(group)), self.cause);
         Ok(group)
     }
 

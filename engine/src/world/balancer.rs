@@ -152,7 +152,7 @@ impl World {
     pub(super) fn expect_silence(&mut self, client: Endpoint, server: u8) {
         if self.apiservers.len() > 1 {
             let event = Event::Silence { client, server };
-            self.push(self.now + SILENCE, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+            self.push(self.now + SILENCE, Endpoint::Outside, Queued::to_any(event, self.cause));
         }
     }
 
@@ -199,11 +199,11 @@ impl World {
                 continue;
             }
             let event = Event::delivery(client, delivery);
-            self.push(self.now, place, Queued { event, cause: RecordId(0), incarnation });
+            self.push(self.now, place, Queued { event, cause: self.cause, incarnation });
         }
         let before = self.next_request(client);
         let event = Event::ApiServer(server, ApiServerEvent::Disconnected { client, before });
-        self.transmit(client, place, Duration::ZERO, Queued::to_any(event, RecordId(0)));
+        self.transmit(client, place, Duration::ZERO, Queued::to_any(event, self.cause));
     }
 
     /// Redirects a request to another server if its own is down.

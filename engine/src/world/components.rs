@@ -140,7 +140,7 @@ impl World {
     pub fn move_static_pod(&mut self, node: u32, file: &Name, away: bool) -> bool {
         let moved = self.kubelets.get_mut(node as usize).is_some_and(|kubelet| kubelet.move_file(file, away));
         if moved {
-            self.now_at(Event::Kubelet(node, KubeletEvent::Directory), RecordId(0));
+            self.now_at(Event::Kubelet(node, KubeletEvent::Directory), self.cause);
         }
         moved
     }

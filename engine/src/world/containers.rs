@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::World;
-use kernel::out::RecordId;
 use kubelet::program_override::{ProgramOverride, StandingOverride};
 use kubelet::{Kubelet, KubeletEvent};
 use objects::Uid;
@@ -17,7 +16,7 @@ impl World {
 
     /// Changes the programs of a pod on the n-th node immediately.
     pub fn override_program(&mut self, node: u32, change: ProgramOverride) {
-        self.now_at(Event::Kubelet(node, KubeletEvent::Override(Box::new(change))), RecordId(0));
+        self.now_at(Event::Kubelet(node, KubeletEvent::Override(Box::new(change))), self.cause);
     }
 
     /// Sets probe results for pods that start later, on any node.

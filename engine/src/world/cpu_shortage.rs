@@ -65,7 +65,7 @@ impl World {
             starved.waiting.push_back(Queued { event, cause, incarnation });
             if starved.waiting.len() == 1 {
                 let at = starved.busy_until;
-                self.push(at, process.endpoint(), Queued::to_any(Event::CpuFree(process), RecordId(0)));
+                self.push(at, process.endpoint(), Queued::to_any(Event::CpuFree(process), self.cause));
             }
             return None;
         }
@@ -84,7 +84,7 @@ impl World {
         starved.busy_until = self.now + NOTICE.fraction(starved.slower, 100);
         let again = (!starved.waiting.is_empty()).then_some(starved.busy_until);
         if let Some(at) = again {
-            self.push(at, process.endpoint(), Queued::to_any(Event::CpuFree(process), RecordId(0)));
+            self.push(at, process.endpoint(), Queued::to_any(Event::CpuFree(process), self.cause));
         }
         self.handle_now(next);
     }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::World;
 use controllers::custom::{CustomController, CustomEvent, CustomProcess, CustomSpec, ScriptMessage};
-use kernel::out::RecordId;
 use protocol::event::Event;
 use protocol::process::Process;
 use protocol::setup::MAX_REPLICAS;
@@ -32,7 +31,7 @@ impl World {
             Arc::make_mut(&mut self.setup).custom.push(process);
             let supervised = self.setup.supervised;
             self.supervise(Process::Custom(number), supervised);
-            self.now_at(Event::Custom(number, CustomEvent::Start), RecordId(0));
+            self.now_at(Event::Custom(number, CustomEvent::Start), self.cause);
         }
         Ok(())
     }

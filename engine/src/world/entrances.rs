@@ -120,8 +120,7 @@ impl World {
 
     /// The parts of a fault take effect one by one, so the targets are asked in an event of their own.
     fn plan_update_of_targets(&mut self) {
-        let cause = self.faults.records().copied().max().unwrap_or(RecordId(0));
-        self.push(self.now, Endpoint::Outside, Queued::to_any(Event::Traffic(TrafficEvent::Targets), cause));
+        self.push(self.now, Endpoint::Outside, Queued::to_any(Event::Traffic(TrafficEvent::Targets), self.cause));
     }
 
     pub(super) fn update_due_targets(&mut self, out: &mut Effects) {

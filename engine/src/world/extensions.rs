@@ -9,7 +9,6 @@ use super::World;
 use apiserver::ApiServerEvent;
 use apiserver::webhooks::{WebhookServer, WebhookTrouble};
 use controllers::ControllerManagerEvent;
-use kernel::out::RecordId;
 use objects::custom::Defined;
 use objects::{Kind, Name};
 use protocol::event::Event;
@@ -47,14 +46,14 @@ impl World {
             // A scheduler learns of that with its next event.
             self.wake_elections();
             for other in (0..self.setup.api_servers).filter(|other| *other != server) {
-                self.now_at(Event::ApiServer(other, ApiServerEvent::Extend(kind)), RecordId(0));
+                self.now_at(Event::ApiServer(other, ApiServerEvent::Extend(kind)), self.cause);
             }
         }
         if let Some(kinds) = kinds.filter(|kinds| *kinds != self.extensions.kinds) {
             self.extensions.kinds = kinds.clone();
             for manager in 0..self.setup.controller_managers {
                 let event = ControllerManagerEvent::Discovered(kinds.clone());
-                self.now_at(Event::ControllerManager(manager, event), RecordId(0));
+                self.now_at(Event::ControllerManager(manager, event), self.cause);
             }
         }
     }
@@ -69,12 +68,12 @@ impl World {
         match started {
             Event::ApiServer(server, ApiServerEvent::Start) => {
                 for kind in self.extensions.begun.clone() {
-                    self.now_at(Event::ApiServer(*server, ApiServerEvent::Extend(kind)), RecordId(0));
+                    self.now_at(Event::ApiServer(*server, ApiServerEvent::Extend(kind)), self.cause);
                 }
             }
             Event::ControllerManager(manager, ControllerManagerEvent::Start) if !self.extensions.kinds.is_empty() => {
                 let event = ControllerManagerEvent::Discovered(self.extensions.kinds.clone());
-                self.now_at(Event::ControllerManager(*manager, event), RecordId(0));
+                self.now_at(Event::ControllerManager(*manager, event), self.cause);
             }
             _ => {}
         }
@@ -87,7 +86,7 @@ impl World {
 
     fn announce_unavailable(&mut self, manager: u8) {
         let event = ControllerManagerEvent::Unavailable(self.extensions.unavailable.clone());
-        self.now_at(Event::ControllerManager(manager, event), RecordId(0));
+        self.now_at(Event::ControllerManager(manager, event), self.cause);
     }
 
     /// Adds the program behind a webhook, or replaces it.

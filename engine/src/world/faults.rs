@@ -20,7 +20,7 @@ use protocol::client::Agent;
 use protocol::event::{Event, Queued};
 use protocol::image_registry::Registries;
 use protocol::process::Process;
-use protocol::trace::{Note, What};
+use protocol::trace::{Note, Origin, What};
 
 /// The active faults, with and without a handle.
 #[derive(Clone, Debug, Default)]
@@ -28,6 +28,9 @@ pub(super) struct Faults {
     /// The names of active faults, with the record of their beginning.
     book: BTreeMap<Arc<str>, RecordId>,
     active: ActiveFaults,
+    /// The targets whose faults were mended last, each with the record of its fault's end; and when.
+    released: BTreeMap<Target, RecordId>,
+    released_at: Instant,
     begun: u64,
     log: Vec<Struck>,
     /// Number of ended faults in the log.
@@ -62,9 +65,20 @@ impl Faults {
         self.active.has(&Target::PodNetwork(node))
     }
 
-    /// The records with which the active faults began.
-    pub(super) fn records(&self) -> impl Iterator<Item = &RecordId> {
-        self.book.values()
+    /// The record with which an active fault began. A fault without a name has none.
+    pub(super) fn record_of(&self, id: FaultId) -> Option<RecordId> {
+        self.book.get(&self.active.get(id)?.name).copied()
+    }
+
+    /// The record of the oldest active fault of a target.
+    pub(super) fn find_record(&self, target: &Target) -> Option<RecordId> {
+        self.active.ids_of(target).find_map(|id| self.record_of(id))
+    }
+
+    /// The same among the faults that have a matching part.
+    pub(super) fn find_record_with(&self, target: &Target, which: impl Fn(&Fault) -> bool) -> Option<RecordId> {
+        let has_part = |id: &FaultId| self.active.get(*id).is_some_and(|fault| fault.parts.iter().any(&which));
+        self.active.ids_of(target).filter(has_part).find_map(|id| self.record_of(id))
     }
 }
 
@@ -74,23 +88,17 @@ impl World {
     pub fn begin_fault(&mut self, name: &str, parts: Vec<Fault>) -> FaultId {
         self.faults.begun += 1;
         let id = FaultId(self.faults.begun);
-        // The power failure of a machine is recorded before the end of its kubelet.
-        let first = parts.iter().any(|part| matches!(part, Fault::NoPower(_)));
-        if first {
-            self.fault_began(name);
-        }
+        self.fault_began(name);
         let name: Arc<str> = name.into();
         if !name.is_empty() {
             let struck = Struck { id, name: name.clone(), parts: parts.clone(), began: self.now, ended: None };
             self.faults.log.push(struck);
         }
         self.faults.active.insert(id, name.clone(), parts.clone());
+        let cause = self.faults.record_of(id).unwrap_or(self.cause);
         for part in &parts {
-            self.settle(part, true);
+            self.because(cause, |world| world.settle(part, true));
             self.check_running_pulls(part);
-        }
-        if !first {
-            self.fault_began(&name);
         }
         id
     }
@@ -112,11 +120,11 @@ impl World {
             let settles = |part: &&Fault| {
                 matches!(part, Fault::Registry { .. } | Fault::Pods(_)) || last.get(&Target::of(part)) == Some(&place)
             };
+            let cause = self.record_end(&fault.name).unwrap_or(self.cause);
             for part in fault.parts.iter().filter(settles) {
-                self.settle(part, false);
+                self.because(cause, |world| world.settle(part, false));
             }
             self.close(*id);
-            self.record_end(&fault.name);
         }
         over.len()
     }
@@ -124,8 +132,37 @@ impl World {
     /// Ends the matching parts of all faults because their effects were undone by other means. The end of a fault
     /// without remaining parts is recorded.
     pub fn mended(&mut self, which: impl Fn(&Fault) -> bool) {
-        let over = self.faults.active.remove_parts(which, &mut Vec::new());
-        self.are_over(&over);
+        self.release(which, &mut Vec::new());
+    }
+
+    /// Moves the matching parts of all faults to `parts`. Returns the names of the faults that are over, in order.
+    fn release(&mut self, which: impl Fn(&Fault) -> bool, parts: &mut Vec<Fault>) -> Vec<Arc<str>> {
+        let mut targets = Vec::new();
+        for (id, fault) in self.faults.active.iter() {
+            targets.extend(fault.parts.iter().filter(|part| which(part)).map(|part| (Target::of(part), id)));
+        }
+
+        let mut over = self.faults.active.remove_parts(which, parts);
+        over.sort_by(|a, b| a.1.cmp(&b.1));
+        let ends = self.are_over(&over);
+
+        self.faults.released.clear();
+        self.faults.released_at = self.now;
+        for (target, id) in targets {
+            // A fault with further parts goes on, and has only the record of its beginning.
+            if let Some(record) = ends.get(&id).copied().or_else(|| self.faults.record_of(id)) {
+                self.faults.released.insert(target, record);
+            }
+        }
+        over.into_iter().map(|(_, name)| name).collect()
+    }
+
+    /// The record of the fault that has just let go of one of these targets, or else the present cause.
+    pub(super) fn find_release(&self, targets: &[Target]) -> RecordId {
+        if self.faults.released_at != self.now || self.cause != Origin::Script.as_cause() {
+            return self.cause;
+        }
+        targets.iter().find_map(|target| self.faults.released.get(target).copied()).unwrap_or(self.cause)
     }
 
     /// A process has continued: ends its faults of hanging.
@@ -134,28 +171,31 @@ impl World {
         self.are_over(&over);
     }
 
-    fn are_over(&mut self, faults: &[(FaultId, Arc<str>)]) {
+    /// Returns the records of the ends.
+    fn are_over(&mut self, faults: &[(FaultId, Arc<str>)]) -> BTreeMap<FaultId, RecordId> {
+        let mut ends = BTreeMap::new();
         for (id, name) in faults {
             self.close(*id);
-            self.record_end(name);
+            ends.extend(self.record_end(name).map(|record| (*id, record)));
         }
+        ends
     }
 
     /// Restores all links, and everything else except processes that are down or hang; returns the names of the ended
     /// faults.
     pub fn heal(&mut self) -> Vec<Arc<str>> {
-        for (from, to) in self.unhealthy_links() {
-            self.trouble_link(from, to, Trouble::default());
-            self.mend_link(from, to);
-        }
         let mut parts = Vec::new();
-        let mut over = self.faults.active.remove_parts(|part| !part.is_of_a_process(), &mut parts);
-        for part in parts.iter().filter(|part| !matches!(part, Fault::Cut { .. } | Fault::Link { .. })) {
-            self.settle(part, false);
+        let mut names = self.release(|part| !part.is_of_a_process(), &mut parts);
+        for (from, to) in self.unhealthy_links() {
+            self.because(self.find_release(&[Target::Cut(from, to), Target::Link(from, to)]), |world| {
+                world.trouble_link(from, to, Trouble::default());
+                world.mend_link(from, to);
+            });
         }
-        over.sort_by(|a, b| a.1.cmp(&b.1));
-        self.are_over(&over);
-        let mut names: Vec<Arc<str>> = over.into_iter().map(|(_, name)| name).filter(|name| !name.is_empty()).collect();
+        for part in parts.iter().filter(|part| !matches!(part, Fault::Cut { .. } | Fault::Link { .. })) {
+            self.because(self.find_release(&[Target::of(part)]), |world| world.settle(part, false));
+        }
+        names.retain(|name| !name.is_empty());
         names.dedup();
         names
     }
@@ -189,18 +229,24 @@ impl World {
         self.faults.active.get(id).map(|fault| &*fault.name)
     }
 
+    /// The record with which the active fault of this name began.
+    #[doc(hidden)]
+    pub fn find_fault_record(&self, name: &str) -> Option<RecordId> {
+        self.faults.book.get(name).copied()
+    }
+
     /// Nodes without power because of a fault, in order.
     pub fn powerless(&self) -> impl Iterator<Item = u32> {
         self.faults.active.powerless(false)
     }
 
     /// Records the end of a fault, unless another active one has the same name.
-    fn record_end(&mut self, name: &Arc<str>) {
-        if !self.faults.active.has_name(name)
-            && let Some((fault, began)) = self.faults.book.remove_entry(&**name)
-        {
-            self.trace.record(self.now, began, Note::new(Agent::Script, What::FaultEnded { fault }));
+    fn record_end(&mut self, name: &Arc<str>) -> Option<RecordId> {
+        if self.faults.active.has_name(name) {
+            return None;
         }
+        let (fault, began) = self.faults.book.remove_entry(&**name)?;
+        Some(self.trace.record(self.now, began, Note::new(Agent::Script, What::FaultEnded { fault })))
     }
 
     /// Applies the active faults to the target of `part`, which has just begun or ended.
@@ -283,7 +329,7 @@ impl World {
                     self.push(
                         self.now + every,
                         Endpoint::Outside,
-                        Queued::to_any(Event::DropWatches(client), RecordId(0)),
+                        Queued::to_any(Event::DropWatches(client), self.cause),
                     );
                 }
             }
@@ -385,7 +431,7 @@ impl World {
         }
         let name: Arc<str> = name.into();
         let note = Note::new(Agent::Script, What::FaultBegan { fault: name.clone() });
-        let record = self.trace.record(self.now, RecordId(0), note);
+        let record = self.trace.record(self.now, self.cause, note);
         self.faults.book.insert(name, record);
     }
 
@@ -428,8 +474,9 @@ impl World {
         self.ask_packet_path(|path, cluster, _| path.link_to_api_changed(from, to, cluster));
         self.disturb_etcd(from, to);
         let held = std::mem::take(&mut self.held);
-        for (sender, receiver, queued) in held {
+        for (sender, receiver, mut queued) in held {
             if (sender, receiver) == (from, to) {
+                self.record_delay(&mut queued, self.cause);
                 self.transmit(sender, receiver, Duration::ZERO, queued);
             } else {
                 self.held.push((sender, receiver, queued));
@@ -461,7 +508,7 @@ impl World {
         }
         // A process that hangs closes nothing. It would get later changes of its watches without the lost ones.
         if is_hanging {
-            self.push(self.now + KEEPALIVE, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+            self.push(self.now + KEEPALIVE, Endpoint::Outside, Queued::to_any(event, self.cause));
             return None;
         }
         self.held.retain(|(from, to, _)| (*from, *to) != (server, etcd) && (*from, *to) != (etcd, server));
@@ -474,7 +521,7 @@ impl World {
         | (Endpoint::Etcd(member), Endpoint::ApiServer(server)) = (from, to)
         {
             let event = Event::ApiServer(server, ApiServerEvent::Silent(member));
-            self.push(self.now + KEEPALIVE, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+            self.push(self.now + KEEPALIVE, Endpoint::Outside, Queued::to_any(event, self.cause));
         }
         if matches!((from, to), (Endpoint::Etcd(_), Endpoint::Etcd(_))) {
             (0..self.etcd.len() as u8).for_each(|member| self.etcd_event(member, EtcdEvent::Disturbed));

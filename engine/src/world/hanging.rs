@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 
 use super::World;
+use super::active_faults::Target;
 use apiserver::ApiServerEvent;
 use apiserver::etcd_client::KEEPALIVE;
 use etcd::EtcdEvent;
@@ -24,8 +25,8 @@ pub(super) type Hanging = BTreeMap<Process, Hung>;
 pub(super) struct Hung {
     /// Events for it since then, in order.
     held: Vec<Queued>,
-    /// Whether it got SIGTERM meanwhile.
-    terminated: bool,
+    /// The cause of a SIGTERM that it got meanwhile.
+    terminated: Option<RecordId>,
 }
 
 impl World {
@@ -44,7 +45,7 @@ impl World {
             self.disturb_members();
             for server in 0..self.apiservers.len() as u8 {
                 let event = Event::ApiServer(server, ApiServerEvent::Silent(member));
-                self.push(self.now + KEEPALIVE, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+                self.push(self.now + KEEPALIVE, Endpoint::Outside, Queued::to_any(event, self.cause));
             }
         }
         self.container_of_hanging(process, true);
@@ -54,6 +55,12 @@ impl World {
     /// SIGCONT: the process continues, and handles at once what has arrived meanwhile. False if it does not hang.
     pub fn resume(&mut self, process: Process) -> bool {
         let Some(hung) = self.hanging.remove(&process) else { return false };
+        let cause = self.find_release(&[Target::Hangs(process)]);
+        self.because(cause, |world| world.catch_up(process, hung));
+        true
+    }
+
+    fn catch_up(&mut self, process: Process, hung: Hung) {
         self.disturb_process(process);
         self.container_of_hanging(process, false);
         self.ask_packet_path(|path, cluster, _| path.api_server_changed(process, cluster));
@@ -62,11 +69,13 @@ impl World {
             Process::ApiServer(server) => self.balancer.hangs(server, None),
             _ => {}
         }
-        hung.held.into_iter().for_each(|queued| self.handle(queued));
-        if hung.terminated {
-            self.terminate(process);
+        for mut queued in hung.held {
+            self.record_delay(&mut queued, self.cause);
+            self.handle(queued);
         }
-        true
+        if let Some(cause) = hung.terminated {
+            self.because(cause, |world| world.terminate(process));
+        }
     }
 
     pub fn is_hanging(&self, process: Process) -> bool {
@@ -92,7 +101,7 @@ impl World {
     /// SIGTERM for a hanging process, which it handles when it continues. False if it does not hang.
     pub(super) fn stop_later(&mut self, process: Process) -> bool {
         match self.hanging.get_mut(&process) {
-            Some(hung) => hung.terminated = true,
+            Some(hung) => hung.terminated = Some(self.cause),
             None => return false,
         }
         true

@@ -8,7 +8,6 @@ use container::files::{Files, Node, Tree};
 use container::images::{Base, Image};
 use container::{HttpRequest, Reader, Reply, Request};
 use k8s_openapi::api::core::v1 as api;
-use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
 use kubelet::inside::{Materials, ownership};
 use objects::volume::PROVISIONED_BY;
@@ -56,17 +55,17 @@ impl Outside {
 impl World {
     /// Starts a command in a container, as `kubectl exec` does; see [`World::command_result`].
     pub fn run_command(&mut self, command: Command) {
-        self.now_at(Event::Inside(Box::new(InsideEvent::Command(command))), RecordId(0));
+        self.now_at(Event::Inside(Box::new(InsideEvent::Command(command))), self.cause);
     }
 
     /// Passes input to an open command; `None` ends it.
     pub fn pass_input(&mut self, of: CommandId, data: Option<Vec<u8>>) {
-        self.now_at(Event::Inside(Box::new(InsideEvent::Input { of, data })), RecordId(0));
+        self.now_at(Event::Inside(Box::new(InsideEvent::Input { of, data })), self.cause);
     }
 
     /// Ends a streamed command whose client has gone.
     pub fn hang_up(&mut self, of: CommandId) {
-        self.now_at(Event::Inside(Box::new(InsideEvent::HungUp(of))), RecordId(0));
+        self.now_at(Event::Inside(Box::new(InsideEvent::HungUp(of))), self.cause);
     }
 
     /// Takes what streamed commands have sent, by their numbers.
@@ -78,7 +77,7 @@ impl World {
     /// As [`World::pass_input`], at a later time.
     pub fn pass_input_at(&mut self, of: CommandId, data: Option<Vec<u8>>, at: Instant) {
         let event = Event::Inside(Box::new(InsideEvent::Input { of, data }));
-        self.push(at, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+        self.push(at, Endpoint::Outside, Queued::to_any(event, self.cause));
     }
 
     /// What an open command has printed so far, to standard output and standard error, and what reads its terminal.
@@ -105,7 +104,7 @@ impl World {
     /// Replies to one of these requests.
     pub fn answer_program(&mut self, place: Place, id: u64, reply: Reply) {
         let caller = Caller::Program(place, id);
-        self.now_at(Event::Inside(Box::new(InsideEvent::Answer(caller, reply))), RecordId(0));
+        self.now_at(Event::Inside(Box::new(InsideEvent::Answer(caller, reply))), self.cause);
     }
 
     /// Reports a notice of the client for one of these requests.
@@ -125,7 +124,7 @@ impl World {
     pub fn open_pod(&mut self, node: u32, pod: Uid) {
         let Some(kubelet) = self.kubelets.get(node as usize) else { return };
         for place in kubelet.closed_containers(pod) {
-            self.now_at(Event::Inside(Box::new(InsideEvent::Open(place))), RecordId(0));
+            self.now_at(Event::Inside(Box::new(InsideEvent::Open(place))), self.cause);
         }
     }
 
@@ -133,9 +132,9 @@ impl World {
     /// in [`World::take_reply`].
     pub fn request_pod(&mut self, node: u32, pod: Uid, port: u16, request: HttpRequest, number: u64) {
         match self.packets.path().arrival((node, pod, port), request, Caller::Outside(number), &self.view()) {
-            (Duration::ZERO, event) => self.now_at(Event::Inside(Box::new(event)), RecordId(0)),
+            (Duration::ZERO, event) => self.now_at(Event::Inside(Box::new(event)), self.cause),
             (wait, event) => {
-                let queued = Queued::to_any(Event::Inside(Box::new(event)), RecordId(0));
+                let queued = Queued::to_any(Event::Inside(Box::new(event)), self.cause);
                 self.push(self.now + wait, Endpoint::Outside, queued);
             }
         }

@@ -32,8 +32,9 @@ impl World {
     /// False if there is no such node.
     pub fn set_pressure(&mut self, node: u32, left: &BTreeMap<Signal, Amount>) -> bool {
         let Some(kubelet) = self.kubelets.get_mut(node as usize) else { return false };
+        kubelet.machine_causes().pressure = Some(self.cause);
         kubelet.press(left, self.own_setups.of(Process::Kubelet(node), &self.setup), self.now);
-        self.now_at(Event::Kubelet(node, KubeletEvent::Pressed), RecordId(0));
+        self.now_at(Event::Kubelet(node, KubeletEvent::Pressed), self.cause);
         true
     }
 
@@ -48,8 +49,8 @@ impl World {
         if grace == Duration::ZERO {
             self.powers_off(node);
         } else if self.faults.going_off.insert(node, AfterIt::Off).is_none() {
-            self.now_at(Event::Kubelet(node, KubeletEvent::Shutdown), RecordId(0));
-            let off = Queued::to_any(Event::PowerOff(node, boot), RecordId(0));
+            self.now_at(Event::Kubelet(node, KubeletEvent::Shutdown), self.cause);
+            let off = Queued::to_any(Event::PowerOff(node, boot), self.cause);
             self.push(self.now + grace + POWER_OFF, Endpoint::Outside, off);
         }
         true
@@ -111,7 +112,7 @@ impl World {
         if self.faults.going_off.contains_key(&node)
             && let Some(boot) = self.boots(node)
         {
-            let off = Queued::to_any(Event::PowerOff(node, boot), RecordId(0));
+            let off = Queued::to_any(Event::PowerOff(node, boot), self.cause);
             self.push(self.now + POWER_OFF, Endpoint::Outside, off);
         }
     }
@@ -132,9 +133,10 @@ impl World {
     pub fn set_runtime(&mut self, node: u32, runs: bool) {
         self.wake_status(node);
         let Some(kubelet) = self.kubelets.get_mut(node as usize) else { return };
+        kubelet.machine_causes().runtime = Some(self.cause);
         kubelet.set_runtime(runs, self.now);
         if runs {
-            self.now_at(Event::Kubelet(node, KubeletEvent::RuntimeBack), RecordId(0));
+            self.now_at(Event::Kubelet(node, KubeletEvent::RuntimeBack), self.cause);
         }
     }
 
@@ -158,7 +160,7 @@ impl World {
         let Some(pod) = pod else { return self.move_static_pod(node, file, true) };
         let Some(kubelet) = self.kubelets.get_mut(node as usize) else { return false };
         kubelet.put_file(file, pod);
-        self.now_at(Event::Kubelet(node, KubeletEvent::Directory), RecordId(0));
+        self.now_at(Event::Kubelet(node, KubeletEvent::Directory), self.cause);
         true
     }
 }

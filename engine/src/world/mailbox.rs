@@ -26,14 +26,14 @@ impl World {
         let from = self.hosted.open(&request);
         let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
         let (to, event) = self.route(Endpoint::Outside, Endpoint::ApiServer(0), event);
-        self.transmit(from, to, delay, Queued::to_any(event, cause));
+        self.transmit(from, to, delay, Queued::to_any(event, self.or_present(cause)));
     }
 
     /// Sends a health check (`/readyz`, `/livez`) from outside the cluster.
     pub fn ask_health(&mut self, number: u64, path: &str, cause: RecordId) {
         let event = Event::ApiServer(0, ApiServerEvent::Health { number, path: path.into() });
         let (to, event) = self.route(Endpoint::Outside, Endpoint::ApiServer(0), event);
-        self.transmit(Endpoint::Outside, to, Duration::ZERO, Queued::to_any(event, cause));
+        self.transmit(Endpoint::Outside, to, Duration::ZERO, Queued::to_any(event, self.or_present(cause)));
     }
 
     /// Ends a request from outside the cluster whose `?timeout=` has passed, at whichever server has it.
@@ -42,7 +42,7 @@ impl World {
         for server in 0..self.apiservers.len() as u8 {
             let event = Event::ApiServer(server, ApiServerEvent::WatchTimeout(number));
             let to = Endpoint::ApiServer(server);
-            self.transmit(Endpoint::Outside, to, Duration::ZERO, Queued::to_any(event, RecordId(0)));
+            self.transmit(Endpoint::Outside, to, Duration::ZERO, Queued::to_any(event, self.cause));
         }
     }
 
@@ -66,7 +66,7 @@ impl World {
 
     /// Adds a record for a client outside the cluster.
     pub fn note(&mut self, cause: RecordId, note: Note) -> RecordId {
-        self.trace.record(self.now, cause, note)
+        self.trace.record(self.now, self.or_present(cause), note)
     }
 
     /// A message of an API server arrives outside. Pods that are clients of the API share this endpoint.

@@ -7,7 +7,6 @@ use addons::metrics_server::demand::Demand;
 use addons::metrics_server::{MetricsEvent, MetricsServer, RESOLUTION, Target};
 use apiserver::ApiServerEvent;
 use etcd;
-use kernel::out::RecordId;
 use kernel::{Duration, Endpoint};
 use objects::{ContainerState, Key, Kind, Object};
 use protocol::custom_metrics::{Query, Series};
@@ -21,6 +20,7 @@ impl World {
     pub fn set_demand(&mut self, target: Target, demand: Demand) -> bool {
         let (now, setup) = (self.now, self.setup.clone());
         let Some(server) = &mut self.metrics_server else { return false };
+        self.causes.remember_demand(&target, self.cause);
         server.set_demand(target, demand, now, &setup);
         self.notice_demands();
         self.wake_metrics(Endpoint::Outside);
@@ -45,17 +45,24 @@ impl World {
                 self.measure_adopted(node as u32, &pod, &kinds);
             }
         }
-        self.push(self.now, Endpoint::Outside, Queued::to_any(Event::MetricsServer(MetricsEvent::Scrape), RecordId(0)));
+        self.push(self.now, Endpoint::Outside, Queued::to_any(Event::MetricsServer(MetricsEvent::Scrape), self.cause));
     }
 
     /// Replaces what faults use in the pods of a target, on top of their demand. Containers hold the memory at once.
     #[doc(hidden)]
     pub fn set_stress(&mut self, target: &Target, stress: &[Demand]) {
         self.measure_usage();
+        self.causes.remember_demand(target, self.cause);
         self.metrics_server.iter_mut().for_each(|server| server.set_stress(target, stress, self.now, &self.setup));
         self.notice_demands();
         self.wake_metrics(Endpoint::Outside);
-        self.exchange_usage(RecordId(0));
+        self.exchange_usage(self.cause);
+    }
+
+    /// See [`MetricsServer::find_demand`].
+    #[doc(hidden)]
+    pub fn find_demand(&self, target: &Target) -> Option<(&Demand, kernel::Instant, u64)> {
+        self.metrics_server.as_ref()?.find_demand(target)
     }
 
     /// Sets the demand that a saved cluster has measured. Its memory is shown, but does not count against limits.
@@ -90,7 +97,7 @@ impl World {
         if let Some(server) = &self.metrics_server {
             let first = server.first_scrape(&self.setup);
             let event = Event::MetricsServer(MetricsEvent::Scrape);
-            self.push(first, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+            self.push(first, Endpoint::Outside, Queued::to_any(event, self.cause));
         }
     }
 

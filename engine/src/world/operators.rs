@@ -29,7 +29,7 @@ impl World {
     /// Schedules an event of an etcd member for now: a kill, a start, a request.
     pub fn etcd_event(&mut self, member: u8, event: EtcdEvent<EtcdValue>) {
         self.disturb(Part::ControlPlane);
-        self.push(self.now, Endpoint::Outside, Queued::to_any(Event::Etcd(member, event), RecordId(0)));
+        self.push(self.now, Endpoint::Outside, Queued::to_any(Event::Etcd(member, event), self.cause));
     }
 
     /// The text of `/metrics` of an etcd member, and its values; `None` while its process does not run.
@@ -73,6 +73,7 @@ impl World {
             Some(place) if !place.running() => {
                 with.come_after(place);
                 self.proxies.forget_history();
+                self.causes.forget_history();
                 Ok(Some(std::mem::replace(place, with)))
             }
             None if number == next => {
@@ -91,6 +92,7 @@ impl World {
     /// Sends a request from outside the cluster to an etcd member; `number` must be unique and identifies the
     /// responses.
     pub fn ask_etcd(&mut self, member: u8, number: u64, request: etcd::Request<EtcdValue>, cause: RecordId) {
+        let cause = self.or_present(cause);
         self.end_rest();
         let event = EtcdEvent::Request { from: Endpoint::Outside, id: number, request: Box::new(request) };
         let queued = Queued::to_any(Event::Etcd(member, event), cause);

@@ -55,7 +55,7 @@ impl World {
         let next =
             self.ask_packet_path(|path, cluster, out| path.request_address(address, request, number, cluster, out));
         if let Some((wait, event)) = next {
-            let queued = Queued::to_any(Event::Inside(Box::new(event)), RecordId(0));
+            let queued = Queued::to_any(Event::Inside(Box::new(event)), self.cause);
             self.push(self.now + wait, Endpoint::Outside, queued);
         }
     }

@@ -45,8 +45,8 @@ impl World {
             let name = pod.as_pod().and_then(|pod| pod.node.as_ref());
             let Some(node) = self.setup.nodes.iter().position(|spec| Some(&spec.name) == name) else { continue };
             // A container in back-off would outlast the fault by up to five minutes.
-            if !self.keep_pod_down(node as u32, &pod, RecordId(0)) && !begins {
-                self.tell_pod(node as u32, pod.meta().uid, Override::Restarts, RecordId(0));
+            if !self.keep_pod_down(node as u32, &pod, self.cause) && !begins {
+                self.tell_pod(node as u32, pod.meta().uid, Override::Restarts, self.cause);
             }
         }
     }
@@ -67,6 +67,7 @@ impl World {
         let down: Vec<FaultId> = down.map(|(id, _)| *id).collect();
         if !down.is_empty() {
             self.packets.path_mut().pod_faults.met.extend(&down);
+            let cause = self.faults.record_of(down[0]).unwrap_or(cause);
             self.tell_pod(node, pod.meta().uid, Override::Exits(KILLED), cause);
         }
         !down.is_empty()

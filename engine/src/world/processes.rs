@@ -1,6 +1,7 @@
 //! Starts and ends of processes, with their effects on other components.
 
 use super::World;
+use super::active_faults::Target;
 use addons::proxy::ProxyEvent;
 use apiserver::{ApiServer, ApiServerEvent};
 use controllers::custom::{CustomController, CustomEvent};
@@ -48,7 +49,7 @@ impl World {
     pub fn kill(&mut self, process: Process) -> bool {
         let runs = self.is_running(process);
         if runs {
-            self.end(process, Ending::Killed, RecordId(0));
+            self.end(process, Ending::Killed, self.cause);
         }
         runs
     }
@@ -58,7 +59,7 @@ impl World {
     pub fn lose_power(&mut self, node: u32) -> bool {
         let kubelet = Process::Kubelet(node);
         self.faults.going_off.remove(&node);
-        let ended = self.is_running(kubelet).then(|| self.end(kubelet, Ending::Killed, RecordId(0)));
+        let ended = self.is_running(kubelet).then(|| self.end(kubelet, Ending::Killed, self.cause));
         let Some(kubelet) = self.kubelets.get_mut(node as usize) else { return false };
         kubelet.lose_power();
         self.ask_packet_path(|path, cluster, out| path.machine_lost(node, cluster, out));
@@ -81,9 +82,9 @@ impl World {
         match process {
             Process::Scheduler(number) => {
                 self.processes.stop(process);
-                self.now_at(Event::Scheduler(number, SchedulerEvent::Terminate), RecordId(0));
+                self.now_at(Event::Scheduler(number, SchedulerEvent::Terminate), self.cause);
             }
-            _ => drop(self.end(process, Ending::Terminated, RecordId(0))),
+            _ => drop(self.end(process, Ending::Terminated, self.cause)),
         }
         true
     }
@@ -92,10 +93,11 @@ impl World {
     /// such process.
     pub fn start(&mut self, process: Process) -> bool {
         let starts = self.is_known(process) && !self.is_running(process);
+        let cause = self.find_release(&Target::list_stops(process));
         if starts && self.runs_in_pod(process) {
-            self.bring_component_up(process);
+            self.because(cause, |world| world.bring_component_up(process));
         } else if starts {
-            self.start_because(process, RecordId(0));
+            self.because(cause, |world| world.start_because(process, cause));
         }
         starts
     }
@@ -139,8 +141,12 @@ impl World {
     /// Ends a process: closes its connections and schedules its restart. Returns the trace record.
     pub(super) fn end(&mut self, process: Process, how: Ending, cause: RecordId) -> RecordId {
         self.disturb_process(process);
-        let ended = self.trace.record(self.now, cause, Note::new(process.agent(), What::Ended { how }));
-        let cause = ended;
+        let ended = self.record_ending(process, how, cause);
+        self.because(ended, |world| world.clean_up_after(process, how, ended));
+        ended
+    }
+
+    fn clean_up_after(&mut self, process: Process, how: Ending, cause: RecordId) {
         let endpoint = process.endpoint();
         let unread = self.take_held(process);
         let unhandled = self.take_waiting(process);
@@ -210,7 +216,6 @@ impl World {
             let cause = self.trace.record(self.now, cause, Note::new(process.agent(), what));
             self.push(self.now + after, Endpoint::Outside, Queued::to_any(Event::Restart(process), cause));
         }
-        ended
     }
 
     /// The number of a client's next request; requests from outside the cluster have none.

@@ -20,8 +20,8 @@ use protocol::client::Agent;
 use protocol::event::{Effects, EtcdValue, Event, Queued};
 use protocol::process::Process;
 use protocol::request::{self, Answer, Body, Delivery, Request};
-use protocol::trace::What;
 use protocol::trace::note::Change;
+use protocol::trace::{Origin, What};
 use std::sync::Arc;
 
 type EtcdResponse = etcd::Response<EtcdValue>;
@@ -136,7 +136,7 @@ impl World {
     pub(super) fn renew_afterwards(&mut self, from: Endpoint, mut request: Request) -> Option<Arc<Object>> {
         let server = self.server_of(from).filter(|_| self.storage_takes_renewals())?;
         let plan = self.apiservers[usize::from(server)].plan_skipped_renewal(&request, &self.setup)?;
-        let (lease, ..) = self.renewed_at_once((from, server), &mut request, &plan, RecordId(0))?;
+        let (lease, ..) = self.renewed_at_once((from, server), &mut request, &plan, Origin::Heartbeat.as_cause())?;
         Some(lease)
     }
 
@@ -246,6 +246,9 @@ impl World {
 
     /// Writes a record of an API server about a Lease.
     fn record_of_lease(&mut self, server: u8, key: &Key, cause: RecordId, what: What) -> RecordId {
+        if self.causes.are_wanted {
+            self.remember_lease_reply(key, &what);
+        }
         self.trace.record_about(self.now, cause, Agent::ApiServer(server), (Kind::Lease, key), what)
     }
 

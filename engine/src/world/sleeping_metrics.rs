@@ -5,7 +5,6 @@ use super::rest::Part;
 use addons::metrics_server::MetricsEvent;
 use controllers::ControllerManager;
 use kernel::Endpoint;
-use kernel::out::RecordId;
 use protocol::client::Agent;
 use protocol::event::{Effects, Event, Queued};
 
@@ -29,7 +28,7 @@ impl World {
 
         let changed = server.take_changed_pods();
         if let Some(at) = server.restart_timer(self.now) {
-            self.push(at, Endpoint::Outside, Queued::to_any(Event::MetricsServer(MetricsEvent::Scrape), RecordId(0)));
+            self.push(at, Endpoint::Outside, Queued::to_any(Event::MetricsServer(MetricsEvent::Scrape), self.cause));
         }
         if !changed.is_empty() {
             self.tell_managers(|manager, out| changed.iter().for_each(|pod| manager.usage_changed(pod.meta(), out)));
@@ -69,7 +68,7 @@ impl World {
     pub(super) fn tell_managers(&mut self, tell: impl Fn(&mut ControllerManager, &mut Effects)) {
         for number in 0..self.controller_managers.len() {
             let to = Endpoint::ControllerManager(number as u8);
-            self.pass(to, RecordId(0), |world, out| tell(&mut world.controller_managers[number], out));
+            self.pass(to, self.cause, |world, out| tell(&mut world.controller_managers[number], out));
         }
     }
 }

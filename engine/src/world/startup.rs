@@ -47,7 +47,7 @@ impl World {
         self.switch_proxies_on();
         for (after_ms, event) in starts {
             let at = Instant::START + Duration::from_millis(after_ms);
-            self.push(at, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+            self.push(at, Endpoint::Outside, Queued::to_any(event, self.cause));
         }
     }
 
@@ -81,7 +81,7 @@ impl World {
 
     /// Adds a node, whose kubelet starts now. Returns its number, or `None` if the name is taken.
     pub fn add_node(&mut self, spec: NodeSpec) -> Option<u32> {
-        self.join_node(spec, RecordId(0))
+        self.join_node(spec, self.cause)
     }
 
     pub(super) fn join_node(&mut self, spec: NodeSpec, cause: RecordId) -> Option<u32> {

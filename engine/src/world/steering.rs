@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use kernel::out::RecordId;
 use protocol::event::Event;
 use scheduler::{SchedulerEvent, Steering};
 
@@ -16,7 +15,7 @@ impl World {
         for number in 0..self.schedulers.len() {
             self.schedulers[number].steer(steering.clone());
             if was_held {
-                self.now_at(Event::Scheduler(number as u8, SchedulerEvent::Flush), RecordId(0));
+                self.now_at(Event::Scheduler(number as u8, SchedulerEvent::Flush), self.cause);
             }
         }
     }

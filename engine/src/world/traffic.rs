@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::active_faults::Target;
 use super::{Clients, World};
 use crate::packet_path::{PacketPath, nodes_are_cut};
 use addons::proxy::route::TargetPort;
@@ -67,10 +68,10 @@ impl World {
         let traffic = self.traffic.get_or_insert_default();
         traffic.check_ports();
         let service = spec.service.clone();
-        let flow = traffic.begin(spec, RecordId(0), now);
+        let flow = traffic.begin(spec, self.cause, now);
         self.route_streams(&service);
         let event = Event::Traffic(TrafficEvent::Next(flow));
-        self.push(now, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+        self.push(now, Endpoint::Outside, Queued::to_any(event, self.cause));
         self.describe_clients(flow, Clients::default());
         flow
     }
@@ -122,7 +123,7 @@ impl World {
     #[doc(hidden)]
     pub fn set_traffic_workers(&mut self, flow: u32, spec: WorkerSpec) {
         self.traffic.as_mut().expect("the stream has been started").set_workers(flow, spec, self.now);
-        self.push(self.now, Endpoint::Outside, Queued::to_any(Event::Traffic(TrafficEvent::Next(flow)), RecordId(0)));
+        self.push(self.now, Endpoint::Outside, Queued::to_any(Event::Traffic(TrafficEvent::Next(flow)), self.cause));
     }
 
     /// See [`Traffic::left_by_workers`].
@@ -211,7 +212,7 @@ impl World {
         }
         self.supervise(Process::Proxy(node), self.setup.supervised);
         let event = Event::Proxy(node, ProxyEvent::Start);
-        self.push(at, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+        self.push(at, Endpoint::Outside, Queued::to_any(event, self.cause));
     }
 
     pub(super) fn proxy_event(&mut self, node: u32, event: ProxyEvent, out: &mut Effects) {
@@ -343,7 +344,8 @@ impl World {
         }
 
         let Some(mut traffic) = self.traffic.take() else { return };
-        let fault = self.faults.records().copied().max().unwrap_or_default();
+        // Which fault is in the way depends on the request, so `causes` looks for it when a loss is recorded.
+        let fault = RecordId::default();
         let handle = |setup: &Setup, links: &Network, path: Option<&dyn Path>| {
             let cut = |a, b| nodes_are_cut(links, a, b);
             traffic.handle(event, &Context { setup, cut: &cut, fault, path }, effects);
@@ -366,7 +368,9 @@ impl World {
         self.kill(Process::Proxy(node));
         let Some(mut traffic) = self.traffic.take() else { return };
         let mut out = self.outside_effects();
-        let ended = ended.or_else(|| self.faults.records().copied().max()).unwrap_or_default();
+        let stops = [Target::NoPower(node), Target::ShutDown(node)];
+        let ended =
+            ended.or_else(|| stops.iter().find_map(|target| self.faults.find_record(target))).unwrap_or(self.cause);
         traffic.lose_power(node, ended, &mut out);
         self.traffic = Some(traffic);
         self.apply(Endpoint::Outside, out);
@@ -382,12 +386,12 @@ impl World {
         if booted && self.has_proxy(node) && !self.is_running(process) && !self.runs_in_pod(process) {
             self.supervise(process, self.setup.supervised);
             let event = Event::Restart(process);
-            self.push(self.now + AFTER_BOOT, Endpoint::Outside, Queued::to_any(event, RecordId(0)));
+            self.push(self.now + AFTER_BOOT, Endpoint::Outside, Queued::to_any(event, self.cause));
         }
     }
 
     /// An `Out` for effects caused from outside the cluster.
     pub(super) fn outside_effects(&mut self) -> Effects {
-        Effects::new(self.now, RecordId(0), self.trace.next_id().0, Vec::new())
+        Effects::new(self.now, self.cause, self.trace.next_id().0, Vec::new())
     }
 }

@@ -6,7 +6,6 @@
 
 use container::{NetError, Packet, Protocol, Reply};
 use kernel::Duration;
-use kernel::out::RecordId;
 use kubelet::inside::sockets::{Admission, Port};
 use objects::Uid;
 use protocol::event::{Effects, Event};
@@ -24,13 +23,13 @@ impl World {
     /// server sends, both under `number`.
     #[doc(hidden)]
     pub fn open_tunnel(&mut self, number: u64, node: u32, pod: Uid, port: u16) {
-        self.now_at(Event::Inside(Box::new(InsideEvent::OpenTunnel { number, node, pod, port })), RecordId(0));
+        self.now_at(Event::Inside(Box::new(InsideEvent::OpenTunnel { number, node, pod, port })), self.cause);
     }
 
     /// Sends a packet of the client of such a connection.
     #[doc(hidden)]
     pub fn send_in_tunnel(&mut self, number: u64, packet: Packet) {
-        self.now_at(client_packet(number, packet), RecordId(0));
+        self.now_at(client_packet(number, packet), self.cause);
     }
 
     pub(super) fn admit_tunnel(&mut self, number: u64, (node, pod, port): (u32, Uid, u16), out: &mut Effects) {

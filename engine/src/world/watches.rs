@@ -11,6 +11,7 @@
 use std::collections::BTreeMap;
 
 use super::World;
+use super::active_faults::Target;
 use crate::faults::{DropWhen, Fault};
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant, hash_bytes};
@@ -148,7 +149,6 @@ impl World {
         if self.faults.watches.ticking.get(&client) != Some(&self.now) {
             return;
         }
-        let cause = self.faults.records().copied().max().unwrap_or(cause);
         let disturbed = self.faults.watches.disturbed.get(&client).copied();
         let Some((disturbed, every)) = disturbed.and_then(|disturbed| Some((disturbed, disturbed.every?))) else {
             self.faults.watches.ticking.remove(&client);
@@ -169,6 +169,8 @@ impl World {
     }
 
     fn break_watch(&mut self, server: Endpoint, client: Endpoint, number: u64, expired: bool, cause: RecordId) {
+        let drops = |part: &Fault| matches!(part, Fault::WatchDrop { .. });
+        let cause = self.faults.find_record_with(&Target::Watches(client), drops).unwrap_or(cause);
         if self.network.is_cut(server, client) {
             // The link is cut: the watch ends when the client closes the silent connection.
             return;

@@ -51,6 +51,13 @@ impl MetricsServer {
         });
     }
 
+    /// The demand on a target with any stress, its start, and the number of running pods to which it applies.
+    #[doc(hidden)]
+    pub fn find_demand(&self, target: &Target) -> Option<(&Demand, Instant, u64)> {
+        let workload = self.workloads.get(target)?;
+        Some((&workload.demand, workload.began, workload.pods.len() as u64))
+    }
+
     /// A pod without a demand of its own starts from its share of its controller's.
     fn find_unstressed(&self, target: &Target, now: Instant) -> Unstressed {
         if let Some(workload) = self.workloads.get(target).filter(|workload| !workload.is_lifted) {

@@ -23,7 +23,7 @@ use self::runner::Runner;
 pub use self::shared::Shared;
 use self::shared::Versions;
 use kernel::out::RecordId;
-use kernel::{Duration, Endpoint};
+use kernel::{Duration, Endpoint, Instant};
 use objects::event::EventType;
 use objects::selector::{Operator, Requirement, Selector};
 use objects::{Kind, Name, ObjectReference};
@@ -34,7 +34,7 @@ pub use protocol::proxy::{ProxyEvent, Tables};
 use protocol::request::{Delivery, ListOptions, Reply, WatchEvent};
 use protocol::setup::Setup;
 use protocol::status::Status;
-use protocol::trace::{Note, What};
+use protocol::trace::{Awaited, Note, TraceLevel, Wait, What};
 use protocol::traffic::TrafficEvent;
 
 /// The state of a kube-proxy.
@@ -52,6 +52,7 @@ pub struct Proxy {
     /// The record of the last change.
     cause: RecordId,
     writing: Option<Arc<Tables>>,
+    next_sync: Instant,
     syncs: u64,
 }
 
@@ -72,6 +73,7 @@ impl Proxy {
             touched: None,
             cause: RecordId::default(),
             writing: None,
+            next_sync: Instant::START,
             syncs: 0,
             name,
         }
@@ -88,6 +90,7 @@ impl Proxy {
         self.services = informer(Kind::Service);
         self.slices = informer(Kind::EndpointSlice);
         self.runner.reset();
+        self.next_sync = Instant::START;
         self.touched = None;
         self.writing = None;
     }
@@ -105,13 +108,13 @@ impl Proxy {
                 if setup.kubelet.timings.estimates {
                     self.runner.assume_recent_sync(out.now());
                 }
-                self.apply_watch_events(number, events, shared, out)
+                self.apply_watch_events(number, events, setup, shared, out)
             }
             ProxyEvent::Delivery(Delivery::WatchEnded { number, status }) => {
                 self.watch_broke(number, status.as_deref(), setup, out);
             }
             ProxyEvent::Sync => self.sync(setup, out),
-            ProxyEvent::Written => self.written(out),
+            ProxyEvent::Written => self.written(setup, out),
             ProxyEvent::Rewatch { services: true } => self.services.start(agent, &mut self.connection, out),
             ProxyEvent::Rewatch { services: false } => self.slices.start(agent, &mut self.connection, out),
             ProxyEvent::RetryEvents => {}
@@ -154,13 +157,21 @@ impl Proxy {
             false if self.slices.is(number) => &mut self.slices,
             false => return,
         };
-        let wait = informer.watch_ended(status, agent, setup, out.now());
-        out.after(wait, Event::Proxy(self.node, ProxyEvent::Rewatch { services }));
+        informer.plan_rewatch(status, agent, Event::Proxy(self.node, ProxyEvent::Rewatch { services }), setup, out);
     }
 
-    fn apply_watch_events(&mut self, number: u64, events: Vec<WatchEvent>, shared: &mut Shared, out: &mut Effects) {
+    fn apply_watch_events(
+        &mut self,
+        number: u64,
+        events: Vec<WatchEvent>,
+        setup: &Setup,
+        shared: &mut Shared,
+        out: &mut Effects,
+    ) {
         let touched: u64 = events.iter().filter_map(|event| event.object.as_deref()).map(endpoints).sum();
-        let last = events.iter().rev().find(|event| event.object.is_some()).map(|event| event.cause);
+        // A list is sorted by name.
+        let changes = events.iter().filter(|event| event.object.is_some());
+        let last = changes.max_by_key(|event| event.resource_version).map(|event| event.cause);
         let changed = match self.services.is(number) {
             true => take(&mut self.services, events, &mut shared.services),
             false if self.slices.is(number) => take(&mut self.slices, events, &mut shared.slices),
@@ -172,10 +183,21 @@ impl Proxy {
         }
         // Rules are only synced once both informers are complete.
         if !self.services.filling() && !self.slices.filling() && (changed || self.touched.is_none()) {
-            out.because(self.cause);
-            if let Some(at) = self.runner.ask(out.now()) {
-                out.at(at, Event::Proxy(self.node, ProxyEvent::Sync));
-            }
+            let at = self.runner.ask(out.now());
+            self.await_sync(at, setup, out);
+        }
+    }
+
+    /// Lets the last change wait for a new sync at an instant, or for the sync that is already planned.
+    fn await_sync(&mut self, new: Option<Instant>, setup: &Setup, out: &mut Effects) {
+        out.because(self.cause);
+        if let Some(at) = new {
+            self.next_sync = at;
+            out.at(at, Event::Proxy(self.node, ProxyEvent::Sync));
+        }
+        if self.next_sync > out.now() && setup.trace == TraceLevel::Full {
+            let wait = Wait::new(Awaited::RuleSync, self.next_sync.since(out.now()));
+            self.cause = out.note(Note::new(self.agent(), What::Wait(wait)));
         }
     }
 
@@ -206,17 +228,17 @@ impl Proxy {
         let base = setup.draw(&timing.sync, "kube-proxy", "sync", &self.name, self.syncs);
         let took = base + timing.per_object.times(entries) + timing.per_endpoint.times(written);
         self.writing = Some(Arc::new(tables));
+        out.because(self.cause);
         out.after(took, Event::Proxy(self.node, ProxyEvent::Written));
     }
 
-    fn written(&mut self, out: &mut Effects) {
+    fn written(&mut self, setup: &Setup, out: &mut Effects) {
         let Some(tables) = self.writing.take() else { return };
         let (services, endpoints) = (tables.services.len() as u32, tables.slices.len() as u32);
         let record = out.note(Note::new(self.agent(), What::Rules { services, slices: endpoints }));
         out.after(Duration::ZERO, Event::Traffic(TrafficEvent::Rules { node: self.node, tables, record }));
         if let Some(at) = self.runner.end(out.now()) {
-            out.because(self.cause);
-            out.at(at, Event::Proxy(self.node, ProxyEvent::Sync));
+            self.await_sync(Some(at), setup, out);
         }
     }
 }

@@ -2,12 +2,14 @@
 //! instead of single requests.
 
 use protocol::traffic::Loss;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::flow::Flow;
+use super::results::LossCause;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant};
-use objects::Kind;
+use objects::{Key, Kind};
 use protocol::client::Agent;
 use protocol::event::Effects;
 use protocol::trace::note::{Passing, TrafficStep};
@@ -26,23 +28,52 @@ pub struct Window {
     /// Number of losses, by [`Loss`].
     pub lost: [u64; 4],
     record: RecordId,
+    first: LostRequest,
+}
+
+/// The way of a request that was lost.
+#[derive(Clone, Debug)]
+#[doc(hidden)]
+pub struct LostRequest {
+    /// The record with which its stream began.
+    pub stream: RecordId,
+    /// The node of the client, or whose node port it has used.
+    pub from: u32,
+    /// Whether the rules of that node have chosen the pod, and not a load balancer.
+    pub follows_rules: bool,
+    pub address: Option<Ipv4Addr>,
+    /// The node and the key of the pod with that address.
+    pub pod: Option<(u32, Key)>,
+    pub cause: Option<LossCause>,
 }
 
 impl Flow {
-    /// Records a lost request with its endpoint and cause; `at` is empty if it reached none.
+    /// The request with which the present window of losses began.
+    #[doc(hidden)]
+    pub fn first_lost(&self) -> Option<&LostRequest> {
+        self.losing.as_ref().map(|window| &window.first)
+    }
+
+    /// Records a lost request with its cause. `describe` is only called for the first request of a window.
     pub(super) fn note_loss(
         &mut self,
         number: u32,
         (why, reason): (Loss, RecordId),
         when: Instant,
-        at: &dyn Fn() -> Arc<str>,
+        describe: &dyn Fn(&Flow) -> LostRequest,
         out: &mut Effects,
     ) {
         if self.losing.is_none() {
             let reason = if reason == RecordId::default() { self.record } else { reason };
             out.because(reason);
-            let record = out.note(self.note(number, TrafficStep::Loses, at(), Some(why), [0; 4], Duration::ZERO));
-            self.losing = Some(Window { began: when, last: when, lost: [0; 4], record });
+            let first = describe(self);
+            let at = first.pod.as_ref().map_or_else(|| "".into(), |(_, key)| key.to_string().into());
+            let mut note = self.note(number, TrafficStep::Loses, at, Some(why), [0; 4], Duration::ZERO);
+            if let What::Traffic(passing) = &mut note.what {
+                passing.via = first.follows_rules.then_some(first.from);
+            }
+            let record = out.note(note);
+            self.losing = Some(Window { began: when, last: when, lost: [0; 4], record, first });
         }
         if let Some(window) = &mut self.losing {
             window.last = window.last.max(when);

@@ -38,7 +38,7 @@ use std::sync::Arc;
 pub use self::calls::Call;
 pub use self::flow::{Arrivals, Flow, FlowSpec, Gap, Tally};
 pub use self::history::{Bucket, History};
-pub use self::losses::Window;
+pub use self::losses::{LostRequest, Window};
 use self::node::NodeRules;
 use self::pace::Pace;
 pub use self::pace::RATE_UNIT;
@@ -60,7 +60,7 @@ pub struct Context<'a> {
     pub setup: &'a Setup,
     /// Whether the link between two nodes is cut in either direction.
     pub cut: &'a dyn Fn(u32, u32) -> bool,
-    /// The record of the latest fault in force.
+    /// The cause of requests that a fault stops on their way; 0 leaves it to the world.
     pub fault: RecordId,
     /// `None` while nothing can be in the way of a request.
     pub path: Option<&'a dyn Path>,

@@ -1,9 +1,10 @@
 //! The path of a request: from the client through its node's rules to a pod, and back; and the handling of failures.
 
+use super::flow::Flow;
+use super::losses::LostRequest;
 use protocol::traffic::{Loss, TrafficEvent};
 use std::cmp::Reverse;
 use std::net::Ipv4Addr;
-use std::sync::Arc;
 
 use super::calls::Caller;
 use super::node::Routing;
@@ -297,11 +298,15 @@ impl Traffic {
             flow.results.add_lost(at, (why, cause), &self.cuts);
             if let Some(out) = &mut out {
                 let servers = &self.servers;
-                let place = || -> Arc<str> {
-                    let server = to.and_then(|address| servers.get(&address));
-                    server.map_or_else(|| "".into(), |server| server.key.to_string().into())
+                let describe = |flow: &Flow| LostRequest {
+                    stream: flow.record,
+                    from: origin.node,
+                    follows_rules: flow.entrance.is_none(),
+                    address: to,
+                    pod: to.and_then(|address| servers.get(&address)).map(|server| (server.node, server.key.clone())),
+                    cause,
                 };
-                flow.note_loss(origin.flow, (why, reason), at, &place, out);
+                flow.note_loss(origin.flow, (why, reason), at, &describe, out);
             }
         }
         if let (Some(out), Some(before)) = (out, before) {

@@ -6,8 +6,10 @@ use super::{Connection, EtcdClient, Heard, Open, Own, State, repeatable};
 use crate::ApiServerEvent;
 use etcd::{EtcdError, Request, Response};
 use kernel::Duration;
+use protocol::client::Agent;
 use protocol::event::{Effects, EtcdValue, Event};
 use protocol::setup::Setup;
+use protocol::trace::{Awaited, Note, Wait, What};
 
 /// gRPC: DefaultConfig.
 const FIRST_WAIT: Duration = Duration::from_secs(1);
@@ -110,7 +112,9 @@ impl EtcdClient {
         let failures = connection.failures;
         (connection.state, connection.refused) = (State::Lost, 0);
         connection.failures += 1;
-        self.plan(group, backoff((self.server, group), failures, setup, out), out);
+        let wait = backoff((self.server, group), failures, setup, out);
+        out.note(Note::new(Agent::ApiServer(self.server), What::Wait(Wait::new(Awaited::EtcdConnection, wait))));
+        self.plan(group, wait, out);
     }
 
     pub(super) fn connected(&mut self, group: u8, out: &mut Effects) {

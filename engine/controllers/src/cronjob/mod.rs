@@ -10,6 +10,7 @@ use jiff::tz::TimeZone;
 use k8s_openapi::api::batch::v1::{CronJob, CronJobSpec, Job};
 use k8s_openapi::api::core::v1::ObjectReference as ApiReference;
 use kernel::sort::SharedSort;
+use protocol::trace::Origin;
 use serde_json::json;
 
 use super::caches::Caches;
@@ -89,7 +90,7 @@ impl Controller for CronJobController {
         }
         sync.write(routine)?;
         if let Some(wait) = result? {
-            routine.ask(|| Effect::RequeueAfter(wait));
+            routine.ask(|| Effect::Repeat(Origin::Schedule, wait));
         }
         Ok(())
     }

@@ -37,7 +37,7 @@ use protocol::request::{Delivery, ListOptions, Reply, WatchEvent};
 use protocol::scripted::{Again, Caches, End, Logged, Reconcile, ScriptError};
 use protocol::setup::Setup;
 use protocol::status::Status;
-use protocol::trace::{Note, What};
+use protocol::trace::{Awaited, Note, Origin, What};
 
 /// The process of a custom controller.
 #[derive(Clone, Debug)]
@@ -52,6 +52,8 @@ pub struct CustomController {
     informers: Vec<Informer>,
     queue: WorkQueue<Item>,
     waiting: BTreeMap<Item, Instant>,
+    /// The keys that a timer has enqueued, and that the controller is not done with.
+    polled: BTreeSet<Item>,
     /// A periodic key that waits for a change, with its last reconcile and its period.
     asleep: Option<(Item, Instant, Duration)>,
     tasks: BTreeMap<u64, Task>,
@@ -80,6 +82,7 @@ impl CustomController {
             informers: spec.kinds().into_iter().map(|kind| informer(&spec, kind)).collect(),
             queue: WorkQueue::default(),
             waiting: BTreeMap::new(),
+            polled: BTreeSet::new(),
             asleep: None,
             tasks: BTreeMap::new(),
             next_task: 0,
@@ -153,6 +156,7 @@ impl CustomController {
             CustomEvent::Requeue(item) => {
                 if self.waiting.get(&item).is_some_and(|at| *at <= out.now()) {
                     self.waiting.remove(&item);
+                    self.polled.insert((*item).clone());
                     self.queue.add(*item, out.cause());
                     self.work(setup, out);
                 }
@@ -329,9 +333,13 @@ impl CustomController {
             End::Waits(_) => Text::default(),
             End::Done { again } => {
                 match again {
-                    Again::No => self.queue.forget(&item),
+                    Again::No => {
+                        self.queue.forget(&item);
+                        self.polled.remove(&item);
+                    }
                     Again::After(delay) => {
                         self.queue.forget(&item);
+                        self.note_requeue(&item, delay, out);
                         match idle_until {
                             Some(until) => self.sleep(&item, delay, until, out),
                             None => self.add_after(item.clone(), delay, out),
@@ -370,7 +378,17 @@ impl CustomController {
             Logged::Enqueue(item) => self.queue.add((**item).clone(), out.cause()),
             Logged::Machine(order) => {
                 let after = if let MachineOrder::Boot(_, after) = order { *after } else { Duration::ZERO };
+                let before = out.cause();
+                if let MachineOrder::Boot(machine, _) = order {
+                    out.note(Note::wait(
+                        self.agent(),
+                        (Kind::Node, Key::new("", &machine.name)),
+                        Awaited::Machine,
+                        after,
+                    ));
+                }
                 out.after(after, Event::Machine(order.clone()));
+                out.because(before);
             }
             Logged::Read(_) | Logged::Answer(_) => {}
         }
@@ -408,9 +426,19 @@ impl CustomController {
         self.in_flight.insert(number, (id, place));
     }
 
+    /// Records the first wait that a reconcile asks for. A controller that asks again after the wait is polling.
+    fn note_requeue(&mut self, item: &Item, delay: Duration, out: &mut Effects) {
+        if self.polled.contains(item) {
+            out.because(Origin::Check.as_cause());
+        } else {
+            out.note(Note::wait(self.agent(), item.clone(), Awaited::Requeue, delay));
+        }
+    }
+
     /// Enqueues a failed key after its back-off. Kubernetes: AddRateLimited.
     fn retry_later(&mut self, item: Item, out: &mut Effects) {
         let delay = self.queue.rate_limit(&item, out.now());
+        out.note(Note::wait(self.agent(), item.clone(), Awaited::Retry, delay));
         self.add_after(item, delay, out);
     }
 
@@ -431,10 +459,9 @@ impl CustomController {
 
     fn watch_ended(&mut self, number: u64, status: Option<&Status>, setup: &Setup, out: &mut Effects) {
         let agent = self.agent();
-        let Some(informer) = self.informers.iter_mut().find(|informer| informer.is(number)) else { return };
-        let delay = informer.watch_ended(status, agent, setup, out.now());
-        let kind = informer.kind;
-        out.after(delay, self.event(CustomEvent::Rewatch(kind)));
+        let Some(place) = self.informers.iter().position(|informer| informer.is(number)) else { return };
+        let rewatch = self.event(CustomEvent::Rewatch(self.informers[place].kind));
+        self.informers[place].plan_rewatch(status, agent, rewatch, setup, out);
     }
 }
 

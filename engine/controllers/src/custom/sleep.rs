@@ -6,6 +6,7 @@ use super::{CustomController, Item};
 use kernel::{Duration, Instant};
 use protocol::event::Effects;
 use protocol::scripted::{Caches, Ran};
+use protocol::trace::Origin;
 
 impl CustomController {
     /// Until when the task that `ran` would do nothing again; `None` if it did something, or may next time.
@@ -28,7 +29,10 @@ impl CustomController {
     /// The caches or the memory have changed.
     pub(super) fn wake(&mut self, out: &mut Effects) {
         if let Some((item, last, period)) = self.asleep.take() {
+            let before = out.cause();
+            out.because(Origin::Check.as_cause());
             self.add_after(item, last.next_period(period, out.now()).since(out.now()), out);
+            out.because(before);
         }
     }
 }

@@ -12,6 +12,7 @@ use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::{Key, Kind, Name, Object, Phase, Pod, Text, Uid};
 use protocol::client::routine::{Effect, Routine, Step};
+use protocol::trace::Awaited;
 
 /// Maximum number of pods to create or delete per sync; Kubernetes: BurstReplicas.
 const BURST: usize = 250;
@@ -76,7 +77,7 @@ pub(super) fn manage(inputs: &Inputs, hash: &str, routine: &mut Routine<'_>) -> 
         }
     }
     if let Some(wait) = inputs.wait {
-        routine.ask(|| Effect::RequeueAfter(wait));
+        routine.ask(|| Effect::Wait(Awaited::FailedPods, wait));
     }
     change(inputs, hash, needing, to_delete, routine)
 }

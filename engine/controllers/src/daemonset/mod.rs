@@ -22,6 +22,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::apps::v1::{DaemonSet, DaemonSetSpec};
 use kernel::sort::SharedSort;
+use protocol::trace::Awaited;
 use serde_json::Value;
 
 use self::manage::Backoffs;
@@ -285,7 +286,7 @@ fn pod_changed(old: Option<&Pod>, pod: &Pod, there: bool, caches: &Caches, wake:
         }
         let wait = set.api.spec.as_ref().map_or(Duration::ZERO, min_ready);
         if wait > Duration::ZERO && there && old.is_some_and(|old| !old.ready()) && pod.ready() {
-            wake.later(key.clone(), wait + Duration::from_secs(1));
+            wake.wait(key.clone(), Awaited::MinReady, wait + Duration::from_secs(1));
         }
         return wake.key(key);
     }

@@ -10,6 +10,7 @@ use kernel::{Duration, Instant};
 use objects::{Kind, Object, Resource};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Routine, Step};
+use protocol::trace::Awaited;
 
 /// Writes the status if it has changed. `done` is the result of the sync, if it handled the current generation. Pods
 /// that the sync created are counted: upstream reads the cache again, which shows them by then.
@@ -25,7 +26,7 @@ pub(super) fn report(inputs: &Inputs, hash: &str, done: Option<&Done>, routine: 
         write(set, &status, routine)?;
     }
     if inputs.min_ready() > Duration::ZERO && status.number_ready != status.number_available.unwrap_or(0) {
-        routine.ask(|| Effect::RequeueAfter(inputs.min_ready()));
+        routine.ask(|| Effect::Wait(Awaited::MinReady, inputs.min_ready()));
     }
     Ok(())
 }

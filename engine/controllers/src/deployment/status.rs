@@ -10,6 +10,7 @@ use kernel::Instant;
 use objects::workload::DeploymentStatus;
 use objects::{Condition, ConditionStatus, condition};
 use protocol::client::routine::{Effect, Routine, Step};
+use protocol::trace::Awaited;
 
 const AVAILABLE: &str = "Available";
 pub(super) const PROGRESSING: &str = "Progressing";
@@ -83,7 +84,7 @@ impl Syncing<'_> {
         match progress::recheck(complete, current.as_ref().map(progressing), deadline, now) {
             Recheck::Never => {}
             Recheck::RateLimited => routine.ask(|| Effect::RequeueRateLimited),
-            Recheck::After(delay) => routine.ask(|| Effect::RequeueAfter(delay)),
+            Recheck::After(delay) => routine.ask(|| Effect::Wait(Awaited::ProgressDeadline, delay)),
         }
         Ok(())
     }

@@ -23,6 +23,7 @@ use protocol::client::connection::Call;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::request::DeleteOptions;
+use protocol::trace::Awaited;
 
 const CONTROLLER: &str = "endpointslicemirroring-controller.k8s.io";
 const SKIP: &str = "endpointslice.kubernetes.io/skip-mirror";
@@ -80,11 +81,11 @@ impl Controller for EndpointSliceMirroringController {
                     self.slices.remove(&of);
                 }
             }
-            wake.later(of, CHANGED);
+            wake.wait(of, Awaited::Batch, CHANGED);
         }
         if let Some(of) = change.new.as_deref().and_then(source) {
             self.slices.entry(of.clone()).or_default().insert(change.object().key());
-            wake.later(of, CHANGED);
+            wake.wait(of, Awaited::Batch, CHANGED);
         }
     }
 

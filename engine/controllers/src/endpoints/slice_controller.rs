@@ -28,6 +28,7 @@ use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::request::DeleteOptions;
 use protocol::setup::Setup;
+use protocol::trace::Awaited;
 
 /// Delay after a change of a slice by others; Kubernetes: endpointSliceChangeMinSyncDelay.
 const CHANGED: Duration = Duration::from_secs(1);
@@ -184,7 +185,7 @@ impl EndpointSliceController {
                 None => known.is_none(),
             };
             if !expected {
-                wake.later(service, CHANGED);
+                wake.wait(service, Awaited::Batch, CHANGED);
             }
         }
         if let (Some(old), None) = (&old, &new)

@@ -31,7 +31,7 @@ use protocol::client::{Agent, WorkQueue};
 use protocol::event::{Effects, Event};
 use protocol::flags::Flags;
 use protocol::request::Reply;
-use protocol::trace::{Note, What};
+use protocol::trace::{Awaited, Note, What};
 
 /// Number of workers per queue; Kubernetes: ConcurrentGCSyncs.
 const WORKERS: usize = 20;
@@ -287,8 +287,12 @@ impl GarbageCollector {
     /// Kubernetes: AddRateLimited.
     fn retry_later(&mut self, purpose: Purpose, item: Item, out: &mut Effects) {
         let at = out.now() + self.queue(purpose).rate_limit(&item, out.now());
+        let before = out.cause();
+        let object = (item.kind, item.key.clone());
+        out.note(Note::wait(Agent::GarbageCollector, object, Awaited::Retry, at.since(out.now())));
         self.waiting.insert((at, purpose, item));
         out.at(at, Event::ControllerManager(self.process, ControllerManagerEvent::Collect));
+        out.because(before);
     }
 
     /// Enqueues items whose back-off has ended.

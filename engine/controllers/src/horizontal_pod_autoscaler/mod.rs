@@ -42,6 +42,7 @@ use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::custom_metrics::{CustomMetrics, Query};
 use protocol::flags::{AutoscalerFlags, ManagerFlags};
+use protocol::trace::Origin;
 
 #[derive(Clone, Debug, Default)]
 pub struct HorizontalPodAutoscalerController {
@@ -208,7 +209,7 @@ impl Controller for HorizontalPodAutoscalerController {
             Err(Interrupt::Waiting) => return Err(Interrupt::Waiting),
             Err(Interrupt::Failed(error) | Interrupt::Dropped(error)) => error,
         };
-        routine.ask(|| Effect::RequeueAfter(self.flags.period));
+        routine.ask(|| Effect::Repeat(Origin::Check, self.flags.period));
         let Sync { history, custom_selector, assumptions, has_recommended, would_repeat, .. } = sync;
         Ok(Outcome {
             history,

@@ -15,6 +15,7 @@ use objects::{Key, Kind, ObjectMeta, Phase, Pod, Text};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Routine, Step};
 use protocol::request::Patch;
+use protocol::trace::Awaited;
 
 /// Maximum number of pods to create or delete per sync; Kubernetes: MaxPodCreateDeletePerSync.
 const MAX_PODS_PER_SYNC: i32 = 500;
@@ -82,7 +83,7 @@ pub(super) fn manage(sync: &mut Sync<'_>, routine: &mut Routine<'_>) -> Step<(i3
         chosen = Some(due);
     }
     if wait > Duration::ZERO {
-        routine.ask(|| Effect::RequeueAfter(wait.max(BATCH_PERIOD)));
+        routine.ask(|| Effect::Wait(Awaited::FailedPods, wait.max(BATCH_PERIOD)));
         return Ok((0, None));
     }
     let count = chosen.as_ref().map_or(missing.min(MAX_PODS_PER_SYNC) as usize, Vec::len);

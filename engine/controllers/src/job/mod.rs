@@ -35,6 +35,7 @@ use objects::{Key, Kind, Object, ObjectReference, Pod, Resource, Uid, moment};
 use protocol::client::Agent;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Routine, Step};
+use protocol::trace::Awaited;
 
 /// The finalizer of pods that have not been counted.
 pub const TRACKING: &str = ownership::JOB_TRACKING;
@@ -138,7 +139,7 @@ fn job_changed(change: &Change, object: &Object, wake: &mut Wake<'_>) {
     if old.meta().generation != object.meta().generation {
         wake.key(key.clone());
     } else {
-        wake.later(key.clone(), BATCH_PERIOD);
+        wake.wait(key.clone(), Awaited::Batch, BATCH_PERIOD);
     }
     let deadline = |object: &Object| {
         let job = object.as_resource::<Job>()?;
@@ -146,7 +147,7 @@ fn job_changed(change: &Change, object: &Object, wake: &mut Wake<'_>) {
         Some((start, u64::try_from(job.api.spec.as_ref()?.active_deadline_seconds?).unwrap_or(0)))
     };
     if let Some((start, seconds)) = deadline(object).filter(|new| deadline(old).map(|(_, old)| old) != Some(new.1)) {
-        wake.later(key, (start + Duration::from_secs(seconds)).since(wake.wall()));
+        wake.wait(key, Awaited::ActiveDeadline, (start + Duration::from_secs(seconds)).since(wake.wall()));
     }
 }
 
@@ -157,7 +158,7 @@ fn pod_changed(old: Option<&Pod>, pod: &Pod, there: bool, caches: &Caches, wake:
         && old.meta.controller() != pod.meta.controller()
         && let Some(job) = owner(old)
     {
-        wake.later(job, BATCH_PERIOD);
+        wake.wait(job, Awaited::Batch, BATCH_PERIOD);
     }
     if pod.meta.controller().is_some() {
         let Some(job) = owner(pod) else { return };
@@ -169,14 +170,14 @@ fn pod_changed(old: Option<&Pod>, pod: &Pod, there: bool, caches: &Caches, wake:
         } else if old.is_none() {
             wake.created(&job);
         }
-        return wake.later(job, BATCH_PERIOD);
+        return wake.wait(job, Awaited::Batch, BATCH_PERIOD);
     }
     let news = |old: &Pod| old.meta.labels != pod.meta.labels || old.meta.controller().is_some();
     if there && old.is_none_or(news) {
         for object in caches.store(Kind::Job).in_namespace(&pod.meta.namespace) {
             let Some(job) = object.as_resource::<Job>() else { continue };
             if job.compiled.selector.matches(&pod.meta.labels) {
-                wake.later(job.meta.key(), BATCH_PERIOD);
+                wake.wait(job.meta.key(), Awaited::Batch, BATCH_PERIOD);
             }
         }
     }

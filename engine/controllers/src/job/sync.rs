@@ -14,6 +14,7 @@ use kernel::{Duration, Instant};
 use objects::event::EventType;
 use objects::{Key, Phase, Pod, moment};
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
+use protocol::trace::Awaited;
 
 /// A sync in progress.
 pub(super) struct Sync<'a> {
@@ -185,7 +186,7 @@ impl<'a> Sync<'a> {
                 if left == Duration::ZERO {
                     self.finished = fails("DeadlineExceeded", "Job was active longer than specified deadline");
                 } else {
-                    routine.ask(|| Effect::RequeueAfter(left));
+                    routine.ask(|| Effect::Wait(Awaited::ActiveDeadline, left));
                 }
             }
         }

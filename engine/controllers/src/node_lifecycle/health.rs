@@ -228,6 +228,9 @@ impl NodeLifecycleController {
             && let Some(node) = one.read.as_deref().and_then(Object::as_node)
         {
             self.check_node(node, &one.zone, one.ready, current, wake);
+            if let Some(work) = self.pass.get_mut(&one.name) {
+                work.silence = wake.now().since(one.seen);
+            }
         }
     }
 

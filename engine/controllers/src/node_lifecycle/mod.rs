@@ -26,6 +26,7 @@ use self::health::Health;
 use self::zones::Zones;
 use super::caches::Caches;
 use super::contract::{Controller, View, Wake};
+use kernel::out::RecordId;
 use kernel::{Duration, Instant};
 use objects::pod_terms::tolerations::{NOT_READY, UNREACHABLE};
 use objects::{ConditionStatus, Key, Kind, Name, Object};
@@ -33,6 +34,7 @@ use protocol::client::Agent;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Effect, Routine, Step};
 use protocol::flags::{ManagerFlags, NodeMonitorFlags};
+use protocol::trace::{Awaited, Wait, What};
 
 /// Namespaces of keys that stand for a node in a check, and for a zone. Other keys stand for a node's NoSchedule
 /// taints.
@@ -57,6 +59,8 @@ pub struct NodeLifecycleController {
     silent: BTreeSet<Name>,
     /// The time of the last check.
     checked: Instant,
+    /// The record of the last change of each node's condition Ready.
+    transitions: BTreeMap<Name, RecordId>,
 }
 
 /// The updates of one node in a check.
@@ -64,6 +68,8 @@ pub struct NodeLifecycleController {
 struct Work {
     /// Set its conditions to Unknown.
     unknown: bool,
+    /// The time since a check has last seen a heartbeat.
+    silence: Duration,
     /// Mark its pods as not ready, possibly again.
     mark: bool,
     /// Remove both NoExecute taints.
@@ -115,9 +121,15 @@ impl Controller for NodeLifecycleController {
     fn concerns(&mut self, kind: Kind, change: &Change, _caches: &Caches, wake: &mut Wake<'_>) {
         if kind == Kind::Node && change.new.is_none() {
             self.calm = None;
+            self.transitions.remove(&change.object().meta().name);
         }
 
         let (Kind::Node, Some(node)) = (kind, change.new.as_deref().and_then(Object::as_node)) else { return };
+        let ready = |node: &objects::Node| node.condition("Ready").map(|condition| condition.status);
+        if change.old.as_deref().and_then(Object::as_node).map(ready) != Some(ready(node)) {
+            self.transitions.insert(node.meta.name.clone(), change.cause);
+        }
+
         self.look_again_at(&node.meta.name);
         wake.key(node.meta.key());
         if !node.ready() && self.silent.remove(&node.meta.name) {
@@ -129,6 +141,16 @@ impl Controller for NodeLifecycleController {
         if self.pass.is_empty() {
             self.monitor(caches, wake);
         }
+    }
+
+    #[doc(hidden)]
+    fn find_cause(&self, key: &Key) -> Option<RecordId> {
+        let node = match &*key.namespace {
+            HEALTH if !self.pass.get(&key.name)?.unknown => &key.name,
+            ZONE => self.zones.next_in(&key.name)?,
+            _ => return None,
+        };
+        self.transitions.get(node).copied()
     }
 
     fn can_sleep(&self, _caches: &Caches) -> bool {
@@ -177,10 +199,15 @@ impl Controller for NodeLifecycleController {
                 taints::add(node, taints::NO_SCHEDULE, add, routine)?;
                 taints::remove(node, taints::NO_SCHEDULE, remove.iter().map(|key| &**key), routine)?;
             }
-            Inputs::Health(inputs) => return inputs.reconcile(routine),
+            Inputs::Health(inputs) => {
+                if inputs.work.unknown {
+                    routine.ask(|| Effect::Note(What::Wait(Wait::new(Awaited::NodeHeartbeat, inputs.work.silence))));
+                }
+                return inputs.reconcile(routine);
+            }
             Inputs::Zone(node, again) => {
                 if let Some(again) = again {
-                    routine.ask(|| Effect::RequeueAfter(*again));
+                    routine.ask(|| Effect::Wait(Awaited::NodeTaint, *again));
                 }
                 if let Some((node, add, remove)) = node {
                     taints::add(node, taints::NO_EXECUTE, &[add], routine)?;

@@ -15,6 +15,7 @@ use crate::contract::Wake;
 use kernel::{Duration, Instant};
 use objects::Name;
 use protocol::flags::NodeMonitorFlags;
+use protocol::trace::Awaited;
 
 /// Interval at which queues are processed. Kubernetes: NodeEvictionPeriod.
 const QUEUE_INTERVAL: Duration = Duration::from_millis(100);
@@ -124,6 +125,11 @@ impl Zones {
         self.zones.get_mut(zone)
     }
 
+    /// The node that gets its taint next.
+    pub(super) fn next_in(&self, zone: &Name) -> Option<&Name> {
+        self.zones.get(zone)?.queue.front()
+    }
+
     /// Whether any node is queued for its taint.
     pub(super) fn waiting(&self) -> bool {
         self.zones.values().any(|zone| !zone.queue.is_empty())
@@ -155,7 +161,7 @@ impl Zones {
 
     fn schedule(&mut self, zone: &Name, wake: &mut Wake<'_>) {
         if let Some(after) = self.again(zone, wake.now()) {
-            wake.later(zone_key(zone), after);
+            wake.wait(zone_key(zone), Awaited::NodeTaint, after);
         }
     }
 

@@ -23,6 +23,7 @@ use protocol::assumption::{AssumptionKind, object_name};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::request::DeleteOptions;
+use protocol::trace::Awaited;
 
 /// Whether the claim is bound.
 pub(super) fn bound(claim: &Claim) -> bool {
@@ -157,7 +158,7 @@ fn without_volume(inputs: &Inputs, claim: &Arc<Claim>, routine: &mut Routine<'_>
     );
     record_event(inputs, EventType::Normal, "ExternalProvisioning", &text, routine);
     if inputs.left > Duration::ZERO {
-        routine.ask(|| Effect::RequeueAfter(inputs.left));
+        routine.ask(|| Effect::Wait(Awaited::Volume, inputs.left));
         return Ok(());
     }
 
@@ -288,7 +289,7 @@ fn recycle(inputs: &Inputs, object: &Object, volume: &Volume, routine: &mut Rout
         return Ok(());
     }
     if inputs.left > Duration::ZERO {
-        routine.ask(|| Effect::RequeueAfter(inputs.left));
+        routine.ask(|| Effect::Wait(Awaited::Volume, inputs.left));
         return Ok(());
     }
     let by_controller = volume.meta.annotation(BOUND_BY_CONTROLLER).is_some();

@@ -32,6 +32,7 @@ use objects::{Key, Kind, Labels, Object, ObjectMeta, ObjectReference, Pod, Repli
 use protocol::client::Agent;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Interrupt, Routine, Step};
+use protocol::trace::Awaited;
 
 /// The controller of the kind `K`.
 #[derive(Clone, Debug)]
@@ -288,7 +289,7 @@ fn pod_changed<K: Replicated>(old: &Pod, pod: &Pod, caches: &Caches, wake: &mut 
 
         // No change of the pod marks the moment at which it becomes available.
         if spec.min_ready_seconds > 0 && !old.ready() && pod.ready() {
-            wake.later(key, min_ready(spec));
+            wake.wait(key, Awaited::MinReady, min_ready(spec));
         }
     }
 }

@@ -15,6 +15,7 @@ use objects::workload::ReplicaSetStatus;
 use objects::{Condition, Object, condition};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Routine, Step};
+use protocol::trace::Awaited;
 
 const REPLICA_FAILURE: &str = "ReplicaFailure";
 
@@ -30,7 +31,7 @@ pub(super) fn report<K: Replicated>(inputs: &Inputs, failure: Option<&str>, rout
         write::<K>(&inputs.object, ReplicaSetStatus { observed_generation: set.meta.generation, ..status }, routine)?;
     }
     if failure.is_none() && set.spec.min_ready_seconds > 0 && ready != available {
-        routine.ask(|| Effect::RequeueAfter(next_check(inputs, now).unwrap_or(min_ready(&set.spec))));
+        routine.ask(|| Effect::Wait(Awaited::MinReady, next_check(inputs, now).unwrap_or(min_ready(&set.spec))));
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! The part of running a controller that does not depend on its type, and so is compiled once for all of them.
 
+mod delays;
 mod rechecks;
 
 use std::collections::BTreeMap;
@@ -20,12 +21,14 @@ use protocol::client::routine::{Answers, Effect, Interrupt, Routine};
 use protocol::client::{Agent, Recorder, WorkQueue};
 use protocol::event::{Effects, Event};
 use protocol::request::Reply;
-use protocol::trace::{Note, What};
+use protocol::trace::{Awaited, Note, Origin, What};
 
 /// The state of a controller's runtime.
 #[derive(Clone, Debug)]
 pub(super) struct Runtime {
     pub(super) agent: Agent,
+    /// The object that a key stands for in the trace.
+    subject: fn(&Key) -> (Kind, Key),
     /// The number of the controller manager it belongs to.
     pub(super) process: u8,
     /// Whether its caches have been synced once.
@@ -36,6 +39,8 @@ pub(super) struct Runtime {
     pub(super) expectations: Expectations,
     /// Delayed keys, and when they are enqueued. A key has only one entry, the earliest.
     waiting: Lookup<Key, Instant>,
+    /// The waits that an earlier entry has kept out of `waiting`.
+    postponed: Lookup<Key, delays::Postponed>,
     pub(super) rechecks: Rechecks,
     /// Versions of the controller's last writes, by key and kind.
     wrote: Lookup<Key, Vec<(Kind, u64)>>,
@@ -84,15 +89,17 @@ pub(super) enum Replied {
 
 impl Runtime {
     /// A runtime that has not started; `source`: the source component of its events.
-    pub(super) fn new(agent: Agent, source: &'static str, queue: WorkQueue) -> Self {
+    pub(super) fn new(agent: Agent, subject: fn(&Key) -> (Kind, Key), source: &'static str, queue: WorkQueue) -> Self {
         Runtime {
             agent,
+            subject,
             process: 0,
             started: false,
             asleep_since: None,
             queue,
             expectations: Expectations::default(),
             waiting: Lookup::default(),
+            postponed: Lookup::default(),
             rechecks: Rechecks::default(),
             wrote: Lookup::default(),
             tasks: BTreeMap::new(),
@@ -127,7 +134,7 @@ impl Runtime {
     fn carry_out_actions(
         &mut self,
         cause: RecordId,
-        later: Vec<(Key, Duration)>,
+        later: Vec<(Key, Awaited, Duration)>,
         forgotten: Vec<Key>,
         events: Vec<(ObjectReference, EventType, &'static str, String)>,
         out: &mut Effects,
@@ -141,8 +148,8 @@ impl Runtime {
         for (regarding, kind, reason, message) in events {
             self.recorder.record(self.agent, regarding, kind, reason, message.into(), out);
         }
-        for (key, after) in later {
-            self.add_after(key, after, out);
+        for (key, awaited, after) in later {
+            self.add_after(key, awaited, after, out);
         }
         out.because(before);
     }
@@ -232,7 +239,7 @@ impl Runtime {
         self.queue.done(&key);
         if let Pause::Resume { skipped, at } = pause {
             self.turns[&key] += skipped;
-            self.add_after(key, at.since(out.now()), out);
+            self.repeat_after(key, Origin::Check, at.since(out.now()), out);
         }
     }
 
@@ -254,6 +261,7 @@ impl Runtime {
     pub(super) fn end_idle(&mut self, key: &Key, rules: &Rules, ctx: &mut Context<'_, '_>) {
         self.expectations.delete(key);
         self.turns.swap_remove(key);
+        self.postponed.swap_remove(key);
         if !rules.records_idle {
             self.queue.forget(key);
             return self.queue.done(key);
@@ -359,12 +367,12 @@ impl Runtime {
             Err(Interrupt::Failed(error)) => {
                 if rules.max_retries.is_none_or(|maximum| self.queue.failures(key) < maximum) {
                     let delay = self.queue.rate_limit(key, out.now());
-                    self.add_after(key.clone(), delay, out);
+                    self.add_after(key.clone(), Awaited::Retry, delay, out);
                 } else {
                     self.queue.forget(key);
                     // The keys of controllers that never retry are single orders, which go out of date.
                     if rules.max_retries != Some(0) {
-                        self.add_after(key.clone(), ctx.setup.flags.manager.resync, out);
+                        self.add_after(key.clone(), Awaited::Requeue, ctx.setup.flags.manager.resync, out);
                     }
                 }
                 error
@@ -373,26 +381,6 @@ impl Runtime {
         let (kind, subject) = (rules.subject)(key);
         out.aside(Note::about(self.agent, kind, subject, What::Reconciled { error }));
         self.queue.done(key);
-    }
-
-    /// Kubernetes: AddAfter.
-    fn add_after(&mut self, key: Key, delay: Duration, out: &mut Effects) {
-        if delay == Duration::ZERO {
-            return self.queue.add(key, out.cause());
-        }
-        self.add_at(key, out.now() + delay, out);
-    }
-
-    fn add_at(&mut self, key: Key, at: Instant, out: &mut Effects) {
-        if self.waiting.get(&key).is_some_and(|waiting| *waiting <= at) {
-            return;
-        }
-        self.waiting.insert(key.clone(), at);
-        let which = self.agent;
-        out.at(
-            at,
-            Event::ControllerManager(self.process, ControllerManagerEvent::Requeue { which, key: Box::new(key) }),
-        );
     }
 
     fn carry_out(&mut self, key: &Key, effect: Effect, rules: &Rules, ctx: &mut Context<'_, '_>) {
@@ -408,9 +396,9 @@ impl Runtime {
             Effect::ExpectBoth(n, objects) => self.expectations.expect_both(key, n, objects, now),
             Effect::DeletionFailed(object) => self.expectations.deletion_observed(key, &object),
             Effect::Wrote(kind, version) => self.wrote(key, kind, version),
-            Effect::RequeueAfter(delay) | Effect::Wait(_, delay) | Effect::Repeat(_, delay) => {
-                self.add_after(key.clone(), delay, ctx.out)
-            }
+            Effect::RequeueAfter(delay) => self.add_after(key.clone(), Awaited::Requeue, delay, ctx.out),
+            Effect::Wait(awaited, delay) => self.add_after(key.clone(), awaited, delay, ctx.out),
+            Effect::Repeat(timer, delay) => self.repeat_after(key.clone(), timer, delay, ctx.out),
             Effect::Note(what) => {
                 let (kind, subject) = (rules.subject)(key);
                 ctx.out.note(Note::about(self.agent, kind, subject, what));
@@ -418,7 +406,7 @@ impl Runtime {
             Effect::Assume(assumption) => assumption.report(ctx.out),
             Effect::RequeueRateLimited => {
                 let delay = self.queue.rate_limit(key, now);
-                self.add_after(key.clone(), delay, ctx.out);
+                self.add_after(key.clone(), Awaited::Retry, delay, ctx.out);
             }
         }
     }

@@ -32,6 +32,7 @@ use objects::{Key, Kind, Name, Object, ObjectMeta, ObjectReference, Pod, Resourc
 use protocol::client::Agent;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Routine, Step};
+use protocol::trace::Awaited;
 
 #[derive(Clone, Copy, Debug)]
 pub struct StatefulSetController;
@@ -154,7 +155,7 @@ impl Controller for StatefulSetController {
         }
         history::truncate(inputs, &pods, &revisions, routine)?;
         if let Some(wait) = waits {
-            routine.ask(|| protocol::client::routine::Effect::RequeueAfter(wait));
+            routine.ask(|| protocol::client::routine::Effect::Wait(Awaited::MinReady, wait));
         }
         Ok(())
     }
@@ -174,7 +175,7 @@ fn pod_changed(old: Option<&Pod>, pod: &Pod, there: bool, caches: &Caches, wake:
             wake.key(set.meta.key());
             let wait = min_ready(spec(set));
             if there && wait > Duration::ZERO && old.is_some_and(|old| !old.ready()) && pod.ready() {
-                wake.later(set.meta.key(), wait);
+                wake.wait(set.meta.key(), Awaited::MinReady, wait);
             }
         }
         return;

@@ -192,7 +192,7 @@ impl Kubelet {
             if !self.running {
                 // The next kubelet goes on as if it had an answer.
                 let event = PodEvent::PostStarted(place.container, place.run);
-                return self.missed_events.push((place.pod, event));
+                return self.missed_events.push((place.pod, event, out.cause()));
             }
             return self.with_worker(place.pod, setup, out, |worker, ctx| {
                 if worker.is_at(place) {

@@ -3,6 +3,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use kernel::out::RecordId;
 use objects::{ContainerStatus, Phase, Pod};
 
 /// A pod as its last sync saw it. Kubernetes: the status manager's versionedPodStatus.
@@ -54,8 +55,8 @@ pub(crate) struct Reporting {
     pub(crate) has_begun: bool,
     /// The status of the report in progress.
     pub(crate) under_way: Option<Box<CachedStatus>>,
-    /// Whether the status changed meanwhile.
-    pub(crate) again: bool,
+    /// The cause of a change of the status meanwhile.
+    pub(crate) again: Option<RecordId>,
     /// Whether the last status is stored.
     pub(crate) final_stored: bool,
     /// Whether the DELETE without grace was sent.

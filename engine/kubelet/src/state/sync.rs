@@ -51,6 +51,7 @@ pub(crate) struct ActiveSync {
 /// The pull of the container that is being started.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Pull {
+    pub(crate) cause: RecordId,
     /// When it joined the node's queue of pulls, and when it left the queue.
     pub(crate) queued: Instant,
     pub(crate) began: Instant,

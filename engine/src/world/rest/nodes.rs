@@ -121,7 +121,7 @@ impl World {
         }
 
         let renewed = self.setup.wall(renewed);
-        self.pass(Endpoint::ControllerManager(manager), RecordId(0), |world, out| {
+        self.pass(Endpoint::ControllerManager(manager), self.cause, |world, out| {
             world.controller_managers[usize::from(manager)].watch_heartbeats(&lease.meta().name, renewed, heard, out);
         });
     }

@@ -31,6 +31,9 @@ struct Found {
     cause: u64,
 }
 
+/// Between an attempt and the write that has caused it lie a reconcile and a few waits.
+const MAX_CAUSES: usize = 6;
+
 /// The fields that every record has.
 #[derive(Deserialize)]
 struct Record {
@@ -169,21 +172,17 @@ impl Causes {
         }
         let Ok(record) = serde_json::from_str::<Record>(line) else { return };
         // The only reconcile of a pod among the wanted records is the scheduler's.
-        if record.what == "reconcile" && record.object.starts_with("Pod/") {
+        if record.what == "reconcile" && record.object.starts_with("Pod/") || record.what == "wait" {
             self.wanted.insert(record.cause);
         }
         let cause = Cause { t: record.t, text: text_of(&record) };
         self.found.insert(record.id, (record.cause, cause));
     }
 
-    /// The cause to show for a record. The scheduler's own reconcile explains nothing, so it is replaced by its cause.
+    /// The cause to show for a record. A reconcile or a wait explains nothing, so it is replaced by its cause.
     fn behind(&self, id: u64) -> Option<Cause> {
-        let (before, cause) = self.found.get(&id)?;
-        if cause.text.is_empty() {
-            Some(self.found.get(before)?.1.clone()).filter(|cause| !cause.text.is_empty())
-        } else {
-            Some(cause.clone())
-        }
+        let chain = std::iter::successors(self.found.get(&id), |(before, _)| self.found.get(before));
+        chain.take(MAX_CAUSES).map(|(_, cause)| cause).find(|cause| !cause.text.is_empty()).cloned()
     }
 }
 
@@ -201,7 +200,7 @@ pub fn of_run(session: &Session, namespace: &str, name: &str) -> Result<Vec<Expl
     for record in attempts {
         decisions.take(&line(&record), name)?;
         causes.wanted.insert(record.cause.0);
-        for cause in session.causes(&record, 2).map_err(unread)? {
+        for cause in session.causes(&record, MAX_CAUSES).map_err(unread)? {
             causes.wanted.insert(cause.id.0);
             causes.take(&line(&cause));
         }
@@ -209,12 +208,12 @@ pub fn of_run(session: &Session, namespace: &str, name: &str) -> Result<Vec<Expl
     Ok(decisions.attempts(&format!("{namespace}/{name}"), &causes))
 }
 
-/// A record in a few words; empty for the scheduler's reconcile.
+/// A record in a few words; empty for the scheduler's reconcile and for a wait.
 fn text_of(record: &Record) -> String {
     let object = record.object.replacen('/', " ", 1);
     let object = object.replace(" /", " ");
     match record.what.as_str() {
-        "reconcile" => String::new(),
+        "reconcile" | "wait" => String::new(),
         "committed" => format!("{object} {}", record.change),
         "command" => record.line.clone(),
         what => format!("{object} {what} ({})", record.by).trim_start().to_owned(),

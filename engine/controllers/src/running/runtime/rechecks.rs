@@ -9,6 +9,7 @@ use super::Runtime;
 use kernel::Instant;
 use objects::Key;
 use protocol::event::Effects;
+use protocol::trace::Origin;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::running) struct Rechecks {
@@ -36,7 +37,7 @@ impl Runtime {
     pub(in crate::running) fn wake_rechecks(&mut self, out: &mut Effects) {
         self.skip_rechecks_before(out.now());
         while let Some((at, key)) = self.rechecks.resting.pop_front() {
-            self.add_at(key, at, out);
+            self.add_at(key, at, Origin::Check.as_cause(), out);
         }
     }
 

@@ -228,9 +228,11 @@ impl Actions<'_> {
         }
         let spec = crate::spec::read_node(plain, &value)?;
         let name = spec.name.clone();
-        let number = self.session.world.add_node(spec).ok_or_else(|| format!("there is already a node `{name}`"))?;
+        let input = self.session.world.note_input(&format!("new node {name}"));
+        let number = self.session.world.because(input, |world| world.add_node(spec));
+        let number = number.ok_or_else(|| format!("there is already a node `{name}`"))?;
         for (file, pod) in static_pods {
-            self.session.world.set_static_pod(number, &file, Some(&pod));
+            self.session.world.because(input, |world| world.set_static_pod(number, &file, Some(&pod)));
         }
         Ok(format!("{name} joins the cluster"))
     }
@@ -265,13 +267,7 @@ impl Actions<'_> {
         let later: Vec<u32> =
             machines.into_iter().filter(|node| self.session.world.boot_after_shutdown(*node)).collect();
         let waits = |process: &Process| later.iter().any(|node| *process == Process::Kubelet(*node));
-        let mut started = false;
-        for process in processes.iter().filter(|process| !waits(process)) {
-            if self.session.world.start(*process) {
-                started = true;
-                self.session.world.supervise(*process, supervised);
-            }
-        }
+        let started = processes.iter().any(|process| !waits(process) && !self.session.world.is_running(*process));
         if !started && later.is_empty() {
             return Err(format!("`{name}` is already running").into());
         }
@@ -280,6 +276,11 @@ impl Actions<'_> {
             let goes_on = matches!(part, Fault::ShutDown(node) if going_off.contains(node) && !later.contains(node));
             !goes_on && processes.iter().any(|process| part.keeps_down(*process))
         });
+        for process in processes.iter().filter(|process| !waits(process)) {
+            if self.session.world.start(*process) {
+                self.session.world.supervise(*process, supervised);
+            }
+        }
         Ok(match (started, later.is_empty()) {
             (true, true) => format!("{name} is started"),
             (false, _) => format!("{name} boots as soon as it has shut down"),
@@ -317,14 +318,13 @@ impl Actions<'_> {
             return self.session.revive_pods(name, false).map_err(|error| error.diagnostic());
         }
         let processes = self.session.processes_of(name)?;
-        let mut resumed = false;
-        for process in &processes {
-            resumed |= self.session.world.resume(*process);
-        }
-        if !resumed {
+        if !processes.iter().any(|process| self.session.world.is_hanging(*process)) {
             return Err(format!("`{name}` does not hang").into());
         }
         self.session.world.mended(|part| matches!(part, Fault::Hangs(process) if processes.contains(process)));
+        for process in &processes {
+            self.session.world.resume(*process);
+        }
         Ok(format!("{} continues (SIGCONT)", kubelets(name)))
     }
 

@@ -167,18 +167,22 @@ impl Session {
             return Ok(());
         }
         let effect = (&*format!("use {words}"), PodEffect::Elsewhere);
-        let (fault, _) = self.begin_pod_fault(target, self.choose_pods(target)?, effect);
+        let (fault, label) = self.begin_pod_fault(target, self.choose_pods(target)?, effect);
+        let began = self.world.find_fault_record(&label).expect("a fault with a label has a record");
+        let before = self.world.replace_cause(began);
         for owner in owners {
             self.endings.undo.push((fault, Undo::Stress(owner.clone(), demand.clone().into())));
             self.apply_stress(&owner);
         }
+        self.world.replace_cause(before);
         Ok(())
     }
 
     pub(super) fn put_demand(&mut self, owner: (Kind, Key), demand: Demand) {
         self.world.measure_usage();
-        self.sampler.usage.demand(owner.1.clone(), self.now(), &demand.cpu);
-        self.world.set_demand(owner.clone(), demand);
+        let input = self.world.note_input(&format!("new demand on {}/{}", owner.0.name().to_lowercase(), owner.1.name));
+        self.world.because(input, |world| world.set_demand(owner.clone(), demand));
+        self.sampler.usage.demand(&self.world, &owner, self.zero);
         if self.endings.undo.iter().any(|(_, undo)| matches!(undo, Undo::Stress(stressed, _) if *stressed == owner)) {
             self.apply_stress(&owner);
         }
@@ -190,6 +194,7 @@ impl Session {
             _ => None,
         });
         self.world.set_stress(owner, &stress.collect::<Vec<_>>());
+        self.sampler.usage.demand(&self.world, owner, self.zero);
     }
 
     /// Within `during`, makes a fault of a change that otherwise lasts.

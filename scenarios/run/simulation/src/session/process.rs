@@ -8,6 +8,7 @@ use wavetank_engine::client::Agent;
 use wavetank_engine::event::EtcdValue;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::kernel::out::RecordId;
+use wavetank_engine::trace::Origin;
 use wavetank_engine::world::{EtcdMail, Mail};
 use wavetank_engine::{World, etcd};
 
@@ -126,13 +127,13 @@ impl Running {
             (Wake::Timer(_), Program::Kubectl(kubectl)) => kubectl.timer(now, world, rules),
             (Wake::Timer(_), Program::Etcdctl(etcdctl)) => etcdctl.timer(now),
             (Wake::Mail(mail), Program::Kubectl(kubectl)) => {
-                if mail.cause != RecordId(0) {
+                if mail.cause != RecordId(0) && Origin::of_cause(mail.cause).is_none() {
                     self.record = mail.cause;
                 }
                 kubectl.mail(*mail, now)
             }
             (Wake::EtcdMail(mail), Program::Etcdctl(etcdctl)) => {
-                if mail.cause != RecordId(0) {
+                if mail.cause != RecordId(0) && Origin::of_cause(mail.cause).is_none() {
                     self.record = mail.cause;
                 }
                 etcdctl.mail(*mail, world)

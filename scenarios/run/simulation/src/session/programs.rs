@@ -223,12 +223,13 @@ impl Session {
         }
     }
 
-    /// Sends a message to the programs of pods; returns the number of pods.
+    /// Sends a message to the programs of pods; returns the number of pods. `what` describes it in the trace.
     fn send_to_programs(
         &mut self,
         pods: &[Pods],
         container: Option<&str>,
         word: &Override,
+        what: &str,
     ) -> Result<String, Diagnostic> {
         let mut placed: Vec<(u32, Uid)> = pods.iter().flat_map(|pods| pods.placed(&self.world)).collect();
         placed.sort_unstable();
@@ -243,12 +244,15 @@ impl Session {
             check_container(pods, name, &self.world)?;
         }
         let container: Option<Name> = container.map(Name::from);
+        let input = self.world.note_input(&format!("{what} in {}", name_pods(pods, &self.world)));
+        let before = self.world.replace_cause(input);
         for (node, pod) in &placed {
             self.world.override_program(
                 *node,
                 ProgramOverride { pod: *pod, container: container.clone(), what: word.clone() },
             );
         }
+        self.world.replace_cause(before);
         Ok(counted(placed.len(), "pod"))
     }
 }
@@ -273,7 +277,9 @@ impl Actions<'_> {
             )
         })?;
         let word = Override::Health { which, schedule: schedule.clone(), until_restart };
-        let count = self.session.send_to_programs(pods, None, &word)?;
+        let of = if probe == "all" { "probes".to_owned() } else { format!("{probe} probes") };
+        let now = if text.is_empty() { AS_ANNOTATED } else { outcome.trim() };
+        let count = self.session.send_to_programs(pods, None, &word, &format!("{of} set to \"{now}\""))?;
         let mut standings = Vec::new();
         if !until_restart {
             let later: Vec<_> = pods.iter().filter_map(|pods| pods.later(&self.session.world)).collect();
@@ -292,8 +298,6 @@ impl Actions<'_> {
             effects::note(self.session, Request::Probes { number: self.session.endings.probes.len(), has_probe });
         }
         self.session.endings.probes.push(setting);
-        let of = if probe == "all" { "probes".to_owned() } else { format!("{probe} probes") };
-        let now = if text.is_empty() { AS_ANNOTATED } else { outcome.trim() };
         let said = format!("{of} of {count}: {now}");
         self.session.note(&said);
         let sets = pods.iter().map(|pods| pods.to_set(&self.session.world)).collect();
@@ -302,16 +306,27 @@ impl Actions<'_> {
     }
 
     pub fn prints(&mut self, pods: &[Pods], container: Option<&str>, text: &str) -> Result<(), Diagnostic> {
-        self.session.send_to_programs(pods, container, &Override::Prints(text.into())).map(|_| ())
+        self.session.send_to_programs(pods, container, &Override::Prints(text.into()), "output").map(|_| ())
     }
 
     pub fn kill_container(&mut self, pods: &[Pods], container: Option<&str>) -> Result<String, Diagnostic> {
-        let count = self.session.send_to_programs(pods, container, &Override::Exits(KILLED))?;
+        let count = self.session.send_to_programs(pods, container, &Override::Exits(KILLED), "SIGKILL")?;
         let which = container.map_or_else(|| "the containers".to_owned(), |name| format!("container {name}"));
         let said = format!("{which} of {count} killed (SIGKILL)");
         self.session.count_as_fault();
         self.session.note(&said);
         Ok(said)
+    }
+}
+
+/// `pod/web-0`, `deployment/web`, or else the number of the pods.
+fn name_pods(pods: &[Pods], world: &World) -> String {
+    if let [Pods::Words { which: PodSelector::Of(kind, name), .. }] = pods {
+        return format!("{}/{name}", kind.name().to_lowercase());
+    }
+    match &Vec::from_iter(list_selected(pods, world))[..] {
+        [pod] => format!("pod/{}", pod.meta().name),
+        several => counted(several.len(), "pod"),
     }
 }
 

@@ -9,9 +9,11 @@
 
 use std::sync::Arc;
 
+use wavetank_engine::etcd::AlarmKind;
 use wavetank_engine::kernel::{Duration, Instant, Spread};
 use wavetank_engine::trace::TraceLevel;
 use wavetank_engine::{Process, World};
+use wavetank_reports::account::Steps;
 
 use super::Nanos;
 use super::usage::Usage;
@@ -30,6 +32,8 @@ pub struct Sampler {
     /// Maximum of pending proposals since then, by member.
     pending: Vec<u64>,
     leaderships: Vec<Leadership>,
+    /// Whether etcd's alarm `NOSPACE` is on; empty if it never was.
+    pub(super) etcd_is_full: Steps<bool>,
     /// The sum of DNS queries at the start, and at the end of each sample in which it has grown.
     dns_queries: Vec<(Nanos, u64)>,
     pub(super) usage: Usage,
@@ -130,6 +134,15 @@ const SAMPLES: usize = 1_200;
 /// Limit on stored periods; beyond it, those shorter than a sample are dropped.
 const LEADERSHIPS: usize = 2_000;
 
+/// Adds the state of etcd's alarm `NOSPACE`, as the member with the most entries knows it.
+pub(super) fn note_alarm(steps: &mut Steps<bool>, world: &World, at: Nanos) {
+    let latest = world.etcd().iter().max_by_key(|member| (member.running(), member.applied_index()));
+    let is_on = latest.is_some_and(|member| member.store().members().alarmed(AlarmKind::NoSpace));
+    if is_on || steps.last().is_some() {
+        steps.set(at, is_on);
+    }
+}
+
 impl Sampler {
     pub fn new(world: &World, zero: Instant) -> Self {
         let is_unread = world.setup().outcomes_only && world.setup().trace != TraceLevel::Full;
@@ -143,6 +156,7 @@ impl Sampler {
             counted: Counted::of(world),
             pending: Vec::new(),
             leaderships: Vec::new(),
+            etcd_is_full: Steps::default(),
             dns_queries: vec![(0, world.dns_queries())],
             usage: Usage::default(),
         };
@@ -228,6 +242,7 @@ impl Sampler {
         for (maximum, member) in self.pending.iter_mut().zip(members) {
             *maximum = (*maximum).max(member.proposals_pending());
         }
+        note_alarm(&mut self.etcd_is_full, world, self.next_look);
         // A partitioned leader does not know yet that there is one with a higher term.
         let leading = members.iter().filter(|member| member.running() && member.raft().is_leader());
         let leader = leading.max_by_key(|member| member.raft().term());

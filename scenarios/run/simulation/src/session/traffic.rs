@@ -9,6 +9,7 @@ use wavetank_engine::kernel::Latency;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, Object};
 use wavetank_engine::proxy::route::{self, Unreachable};
+use wavetank_engine::trace::Awaited;
 use wavetank_engine::trace::note::TrafficStep;
 use wavetank_engine::trace::packed::{Sort, Wanted};
 use wavetank_engine::trace::{Record, What, jsonl};
@@ -183,6 +184,8 @@ impl Session {
                 What::Rules { .. } => format!("{by}: rules written"),
                 What::Command { line } => format!("{by}: {line}"),
                 What::FaultBegan { fault } => fault.to_string(),
+                What::Input { text } => text.to_string(),
+                What::Wait(wait) if wait.awaited == Awaited::Watch => format!("{by}: watch broken"),
                 What::Traffic(_) => format!("{by} begins"),
                 _ => return None,
             })

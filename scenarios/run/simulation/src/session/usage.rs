@@ -6,7 +6,7 @@ use std::sync::Arc;
 use wavetank_engine::World;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::metrics_server::demand::Curve;
-use wavetank_engine::objects::Key;
+use wavetank_engine::objects::{Key, Kind};
 use wavetank_reports::series::Point;
 
 use super::Nanos;
@@ -24,16 +24,56 @@ pub struct Usage {
     memory: BTreeMap<Key, Arc<Vec<Point>>>,
     /// The sum over the pods of each node. [bytes]
     of_nodes: BTreeMap<usize, Arc<Vec<Point>>>,
-    /// The id of the trace record from which on the pods are looked at again.
+    /// The number of the step from which on the pods are looked at again.
     next_look: u64,
     /// Each demand on a workload, from an instant on.
-    demands: BTreeMap<Key, Arc<Vec<(Nanos, Curve)>>>,
+    demands: BTreeMap<(Kind, Key), Arc<Vec<Load>>>,
+}
+
+/// The CPU that is demanded of a workload from an instant on.
+#[derive(Clone, Debug)]
+struct Load {
+    from: Nanos,
+    /// The age of the curves at that instant.
+    age: Duration,
+    shared: Curve,
+    per_pod: Curve,
+    pods: u64,
+}
+
+impl Load {
+    fn read(world: &World, workload: &(Kind, Key), zero: Instant, from: Nanos) -> Option<Load> {
+        let (demand, began, pods) = world.find_demand(workload)?;
+        let age = (zero + Duration::from_nanos(from)).since(began);
+        Some(Load { from, age, shared: demand.cpu.clone(), per_pod: demand.cpu_per_pod.clone(), pods })
+    }
+
+    /// Adds both ends of each straight piece up to `until`. [millicores]
+    fn add_points(&self, until: Nanos, points: &mut Vec<Point>) {
+        let point = |age: Duration, shared: u64, per_pod: u64| Point {
+            at: self.from + (age - self.age).as_nanos(),
+            value: Some(shared.saturating_add(per_pod.saturating_mul(self.pods)) / 1_000_000),
+        };
+
+        let end = self.age + Duration::from_nanos(until.saturating_sub(self.from));
+        let mut from = self.age;
+        while from < end && points.len() < 8 * POINTS {
+            let to =
+                [&self.shared, &self.per_pod].iter().filter_map(|curve| curve.corner(from)).fold(end, Duration::min);
+            let shared = self.shared.ends(from, to);
+            let per_pod = self.per_pod.ends(from, to);
+            points.extend([point(from, shared.0, per_pod.0), point(to, shared.1, per_pod.1)]);
+            from = to;
+        }
+    }
 }
 
 impl Usage {
     /// Samples the memory of pods, `at` after the script's `zero`.
     pub(super) fn look(&mut self, world: &World, zero: Instant, at: Nanos) {
-        let record = world.trace().next_id().0;
+        self.count_pods(world, zero, at);
+
+        let record = world.trace().count_steps() + 1;
         if record < self.next_look {
             return;
         }
@@ -56,10 +96,26 @@ impl Usage {
         self.next_look = if declaring > 0 && pods <= FOLLOWED as u64 { 0 } else { record + RECORDS * pods };
     }
 
-    pub(super) fn demand(&mut self, workload: Key, at: Nanos, cpu: &Curve) {
-        if self.demands.len() < FOLLOWED || self.demands.contains_key(&workload) {
-            let demands = Arc::make_mut(self.demands.entry(workload).or_default());
-            demands.extend((demands.len() < POINTS).then(|| (at, cpu.clone())));
+    /// A script or a fault has just changed the demand on a workload.
+    pub(super) fn demand(&mut self, world: &World, workload: &(Kind, Key), zero: Instant) {
+        if self.demands.len() < FOLLOWED || self.demands.contains_key(workload) {
+            let loads = Arc::make_mut(self.demands.entry(workload.clone()).or_default());
+            if loads.len() < POINTS {
+                loads.extend(Load::read(world, workload, zero, world.now().since(zero).as_nanos()));
+            }
+        }
+    }
+
+    /// A demand on each pod changes with the number of pods.
+    fn count_pods(&mut self, world: &World, zero: Instant, at: Nanos) {
+        for (workload, loads) in &mut self.demands {
+            if let Some(last) = loads.last().filter(|last| !last.per_pod.is_empty())
+                && loads.len() < POINTS
+                && let Some(load) = Load::read(world, workload, zero, at.max(last.from))
+                && load.pods != last.pods
+            {
+                Arc::make_mut(loads).push(load);
+            }
         }
     }
 
@@ -77,21 +133,13 @@ impl Usage {
     /// The CPU that was demanded of all pods of each workload together, up to `end`. [millicores]
     pub fn demands(&self, end: Nanos) -> impl Iterator<Item = (&Key, Vec<Point>)> {
         let each = self.demands.iter().map(move |(workload, demands)| {
-            let first = demands.first().map_or(0, |first| first.0);
+            let first = demands.first().map_or(0, |first| first.from);
             let mut points = vec![Point { at: 0, value: Some(0) }, Point { at: first, value: Some(0) }];
-            let ends = demands.iter().skip(1).map(|next| next.0).chain([end]);
-            for ((began, curve), ended) in demands.iter().zip(ends) {
-                let (mut from, length) = (Duration::ZERO, Duration::from_nanos(ended.saturating_sub(*began)));
-                while from < length && points.len() < 8 * POINTS {
-                    let to = curve.corner(from).map_or(length, |corner| corner.min(length));
-                    let (first, last) = curve.ends(from, to);
-                    let point =
-                        |at: Duration, value: u64| Point { at: began + at.as_nanos(), value: Some(value / 1_000_000) };
-                    points.extend([point(from, first), point(to, last)]);
-                    from = to;
-                }
+            let ends = demands.iter().skip(1).map(|next| next.from).chain([end]);
+            for (load, until) in demands.iter().zip(ends) {
+                load.add_points(until, &mut points);
             }
-            (workload, points)
+            (&workload.1, points)
         });
         each.filter(|(_, points)| points.iter().any(|point| point.value > Some(0)))
     }

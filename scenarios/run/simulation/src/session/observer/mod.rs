@@ -106,6 +106,9 @@ impl Session {
         account.traffic = flows.iter().map(|flow| traffic::of(flow, self.zero)).collect();
         account.details = self.details(&flows);
 
+        account.etcd_is_full = self.sampler.etcd_is_full.clone();
+        super::sampler::note_alarm(&mut account.etcd_is_full, &self.world, account.end);
+
         let etcd = account.leaders.entry(Account::ETCD.to_owned()).or_default();
         for period in self.sampler.finished(&self.world).1 {
             etcd.set(period.from, period.leader.map(|member| format!("etcd-{member}")));

@@ -157,11 +157,13 @@ impl Hosts<'_> {
             machine.manifests.checked = Some(Arc::new(read.collect()));
         }
         for name in before.keys().filter(|name| !chosen.contains_key(*name)) {
-            self.world.set_static_pod(node, &name.as_str().into(), None);
+            let input = self.world.note_input(&format!("manifest {name} removed from {}", self.node_name(node)));
+            self.world.because(input, |world| world.set_static_pod(node, &name.as_str().into(), None));
         }
         for (name, file) in chosen.iter().filter(|(name, file)| before.get(*name) != Some(*file)) {
             let pod = file.1.as_ref().and_then(|pod| read_static_pod(pod).ok());
-            self.world.set_static_pod(node, &name.as_str().into(), pod.as_ref());
+            let input = self.world.note_input(&format!("manifest {name} written on {}", self.node_name(node)));
+            self.world.because(input, |world| world.set_static_pod(node, &name.as_str().into(), pod.as_ref()));
         }
     }
 }

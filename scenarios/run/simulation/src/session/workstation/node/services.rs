@@ -181,8 +181,9 @@ impl Hosts<'_> {
         }
         self.note_change(node, unit, "Stopped");
         if unit == Unit::Containerd {
-            self.world.set_runtime(node, false);
             self.begin_runtime_fault(node);
+            let began = self.world.find_fault_record(&self.runtime_fault(node)).expect("the fault has just begun");
+            self.world.because(began, |world| world.set_runtime(node, false));
             let error = "rpc error: code = Unavailable desc = connection error: dial unix \
                          /run/containerd/containerd.sock: connect: no such file or directory";
             return self.log_kubelet(
@@ -286,9 +287,9 @@ impl Hosts<'_> {
         }
         self.read_manifests(node);
         edit.give_to(process, self.world);
+        self.world.mended(|part| matches!(part, Fault::Down { process: down, .. } if *down == process));
         self.world.start(process);
         self.world.supervise(process, setup.supervised);
-        self.world.mended(|part| matches!(part, Fault::Down { process: down, .. } if *down == process));
         if !manifests.is_empty() {
             self.log_kubelet(node, 'I', "kubelet.go:397", &format!("\"Adding static pod path\" path={manifests:?}"));
         }

@@ -1,0 +1,167 @@
+//! Writes that reach a watcher late, and the objects of a new list.
+//!
+//! A write that a watcher has missed stays the cause of the watcher's reaction: an outage delays a rollout, but does
+//! not cause it. A wait between the two records names what has held the write up. All other objects of a list have the
+//! list as their cause.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::keep_record;
+use crate::faults::Fault;
+use crate::world::World;
+use crate::world::active_faults::Target;
+use addons::proxy::ProxyEvent;
+use apiserver::ApiServerEvent;
+use controllers::ControllerManagerEvent;
+use controllers::custom::CustomEvent;
+use etcd::EtcdNote;
+use kernel::Duration;
+use kernel::out::RecordId;
+use kubelet::KubeletEvent;
+use objects::{Key, Kind};
+use protocol::client::Agent;
+use protocol::event::{Event, Queued};
+use protocol::process::Process;
+use protocol::request::{Delivery, Verb, WatchEvent};
+use protocol::trace::{Awaited, Note, What};
+use scheduler::SchedulerEvent;
+
+/// Limit on the writes, and on the new watches, that are remembered.
+const REMEMBERED: usize = 20_000;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Deliveries {
+    /// The latest writes, by ascending revision.
+    writes: VecDeque<Write>,
+    /// The replies that have opened watches whose first events have not arrived.
+    opened: BTreeMap<RecordId, Kind>,
+    /// The revision up to which a watcher, or its predecessor, knows a kind.
+    known: BTreeMap<(Process, Kind), u64>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Write {
+    revision: u64,
+    /// etcd's record, until an API server has reported the write.
+    record: RecordId,
+    is_reported: bool,
+}
+
+impl Deliveries {
+    pub fn find_write(&self, revision: u64) -> Option<RecordId> {
+        Some(self.writes[self.find_place(revision)?].record)
+    }
+
+    fn find_place(&self, revision: u64) -> Option<usize> {
+        self.writes.binary_search_by_key(&revision, |write| write.revision).ok()
+    }
+
+    pub fn remember(&mut self, record: RecordId, note: &Note) {
+        match (&note.what, &note.object) {
+            (&What::Etcd(EtcdNote::Applied { revision, .. }), _)
+                if self.writes.back().is_none_or(|last| last.revision < revision) =>
+            {
+                if self.writes.len() == REMEMBERED {
+                    self.writes.pop_front();
+                }
+                self.writes.push_back(Write { revision, record, is_reported: false });
+            }
+            (&What::Committed { revision, .. }, _) => {
+                if let Some(place) = self.find_place(revision).filter(|place| !self.writes[*place].is_reported) {
+                    self.writes[place] = Write { revision, record, is_reported: true };
+                }
+            }
+            (What::Reply { verb: Verb::Watch, code: 200, .. }, Some((kind, _))) => {
+                if self.opened.len() == REMEMBERED {
+                    self.opened.pop_first();
+                }
+                self.opened.insert(record, *kind);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the revision up to which the watcher has known the kind before.
+    fn advance(&mut self, watcher: Process, kind: Kind, events: &[WatchEvent]) -> Option<u64> {
+        // Only the leading controller manager watches, so all replicas count as one.
+        let watcher = if let Process::ControllerManager(_) = watcher { Process::ControllerManager(0) } else { watcher };
+        let latest = events.iter().map(|event| event.resource_version).max()?;
+        self.known.insert((watcher, kind), latest)
+    }
+}
+
+impl World {
+    /// Gives each event that arrives at a watcher its cause.
+    pub(super) fn explain_delivery(&mut self, queued: &mut Queued) {
+        let Some((watcher, events)) = find_watch_events(&mut queued.event) else { return };
+        if !self.is_running(watcher) {
+            return;
+        }
+
+        let deliveries = &mut self.causes.deliveries;
+        let opened = deliveries.opened.remove(&queued.cause);
+        let kind = opened.or_else(|| events.iter().find_map(|event| Some(event.object.as_ref()?.kind())));
+        let known = kind.and_then(|kind| deliveries.advance(watcher, kind, events));
+
+        let delays = |part: &Fault| matches!(part, Fault::WatchDelay { .. });
+        let obstacle = match opened {
+            Some(_) => Some(queued.cause),
+            None => self.faults.find_record_with(&Target::Watches(watcher.endpoint()), delays),
+        };
+
+        for event in events {
+            let mut write = keep_record(event.cause);
+            if write.is_none() && event.object.is_some() && known.is_some_and(|known| known < event.resource_version) {
+                write = self.causes.deliveries.find_write(event.resource_version);
+            }
+            event.cause = write.unwrap_or(queued.cause);
+            if let (Some(_), Some(obstacle)) = (write, obstacle) {
+                self.record_late_event(watcher, event, obstacle);
+            }
+        }
+    }
+
+    /// A message goes on that has waited for a cut link, or for a process that hung.
+    pub(in crate::world) fn record_delay(&mut self, queued: &mut Queued, obstacle: RecordId) {
+        if !self.causes.are_wanted || keep_record(obstacle).is_none() {
+            return;
+        }
+        if let Event::ApiServer(_, ApiServerEvent::Request(request)) = &queued.event {
+            queued.cause = self.record_late(request.agent, (request.kind, request.key.clone()), queued.cause, obstacle);
+        } else if let Some((watcher, events)) = find_watch_events(&mut queued.event) {
+            for event in events.iter_mut().filter(|event| keep_record(event.cause).is_some()) {
+                self.record_late_event(watcher, event, obstacle);
+            }
+        }
+    }
+
+    fn record_late_event(&mut self, watcher: Process, event: &mut WatchEvent, obstacle: RecordId) {
+        // Leases are most of all writes, and no built-in controller reacts to their events.
+        if let Some(object) = event.object.as_ref().filter(|object| object.kind() != Kind::Lease) {
+            event.cause = self.record_late(watcher.agent(), (object.kind(), object.key()), event.cause, obstacle);
+        }
+    }
+
+    fn record_late(&mut self, by: Agent, object: (Kind, Key), cause: RecordId, obstacle: RecordId) -> RecordId {
+        let wait = self.trace.record(self.now, cause, Note::wait(by, object, Awaited::Delivery, Duration::ZERO));
+        self.trace.put_last_behind(obstacle);
+        wait
+    }
+}
+
+fn find_watch_events(event: &mut Event) -> Option<(Process, &mut [WatchEvent])> {
+    let (watcher, delivery) = match event {
+        Event::ControllerManager(number, ControllerManagerEvent::Delivery(delivery)) => {
+            (Process::ControllerManager(*number), delivery)
+        }
+        Event::Scheduler(number, SchedulerEvent::Delivery(delivery)) => (Process::Scheduler(*number), delivery),
+        Event::Kubelet(node, KubeletEvent::Delivery(delivery)) => (Process::Kubelet(*node), delivery),
+        Event::Proxy(node, ProxyEvent::Delivery(delivery)) => (Process::Proxy(*node), delivery),
+        Event::Custom(number, CustomEvent::Delivery(delivery)) => (Process::Custom(*number), delivery),
+        _ => return None,
+    };
+    match delivery {
+        Delivery::Watch { events, .. } => Some((watcher, events)),
+        _ => None,
+    }
+}

@@ -1,0 +1,131 @@
+//! Why a member of etcd has lost its leader, and why another member leads.
+
+use std::collections::BTreeMap;
+
+use super::keep_record;
+use super::obstacles::pick_oldest;
+use crate::world::World;
+use etcd::{AlarmKind, EtcdNote};
+use kernel::Endpoint;
+use kernel::out::RecordId;
+use protocol::process::Process;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Elections {
+    /// A member without an entry follows the first leader of the cluster.
+    members: BTreeMap<u8, Belief>,
+    /// The latest campaign and the latest victory, each with its term.
+    campaign: Option<(u64, RecordId)>,
+    victory: Option<(u64, RecordId)>,
+    /// The record with which the alarm `NOSPACE` was raised last.
+    pub alarm: Option<RecordId>,
+}
+
+/// What a member believes, and since which record.
+#[derive(Clone, Copy, Debug)]
+enum Belief {
+    Led {
+        leader: u8,
+        since: RecordId,
+    },
+    Leaderless {
+        since: RecordId,
+    },
+    /// It has not had a leader since its start.
+    Started {
+        since: RecordId,
+    },
+}
+
+impl World {
+    fn belief_of(&self, member: u8) -> Belief {
+        let first = Belief::Led { leader: self.setup.formation.first_leader, since: RecordId::default() };
+        self.causes.elections.members.get(&member).copied().unwrap_or(first)
+    }
+
+    /// Why a member has no leader; `None` if it has one.
+    pub(super) fn find_lack_of_leader(&self, member: u8) -> Option<RecordId> {
+        match self.belief_of(member) {
+            Belief::Led { .. } => None,
+            // Without a later loss of the quorum, there would be a new leader by now.
+            Belief::Leaderless { since } => self.find_loss_of_quorum(member).max(Some(since)),
+            Belief::Started { since } => self.find_loss_of_quorum(member).or(Some(since)),
+        }
+    }
+
+    pub(super) fn explain_election(&self, member: u8, step: EtcdNote) -> Option<RecordId> {
+        let Elections { campaign, victory, .. } = self.causes.elections;
+        let of_term = |known: Option<(u64, RecordId)>, term| Some(known.filter(|known| known.0 == term)?.1);
+
+        let found = match (step, self.belief_of(member)) {
+            (EtcdNote::Leader { member: leader, term }, _) if leader != member => of_term(victory, term),
+            (
+                EtcdNote::Campaigned { .. } | EtcdNote::LeaderLost { .. } | EtcdNote::Leader { .. },
+                Belief::Leaderless { since } | Belief::Started { since },
+            ) => Some(since),
+            (EtcdNote::Campaigned { .. }, Belief::Led { leader, since }) => {
+                self.find_loss_of_leader(member, leader, since)
+            }
+            (EtcdNote::LeaderLost { term }, Belief::Led { leader, since }) => {
+                let rival = of_term(campaign, term).filter(|rival| *rival > since);
+                rival.or_else(|| self.find_loss_of_leader(member, leader, since))
+            }
+            _ => return None,
+        };
+        // The member's own cause may be any request that it has handled within the same event.
+        found.or(Some(self.cause))
+    }
+
+    /// Why a member no longer hears the leader that it has had since a record, or, as the leader, its followers.
+    fn find_loss_of_leader(&self, member: u8, leader: u8, since: RecordId) -> Option<RecordId> {
+        // The leader's process may be running again already.
+        let end = self.causes.ends.get(&Process::Etcd(leader)).copied().filter(|end| *end > since);
+        let silence = self.find_obstacle_to(Endpoint::Etcd(member), Process::Etcd(leader));
+        let obstacle = pick_oldest([end, silence, self.find_lack_of_leader(leader), self.find_loss_of_quorum(leader)]);
+
+        // An event with a cause is no timeout: the leader hands over on request.
+        if obstacle.is_some() || keep_record(self.cause).is_some() {
+            return obstacle;
+        }
+        self.find_slowdown(&[Process::Etcd(member), Process::Etcd(leader)])
+    }
+
+    /// The obstacle since which a member reaches too few voters for a majority.
+    fn find_loss_of_quorum(&self, member: u8) -> Option<RecordId> {
+        let voters = &self.etcd.get(usize::from(member))?.raft().config().voters;
+        let others = voters.iter().filter(|voter| **voter != member);
+        let mut obstacles: Vec<RecordId> =
+            others.filter_map(|voter| self.find_obstacle_to(Endpoint::Etcd(member), Process::Etcd(*voter))).collect();
+        obstacles.sort_unstable();
+
+        let tolerated = voters.len().saturating_sub(1) / 2;
+        obstacles.get(tolerated).copied()
+    }
+
+    pub(super) fn remember_election(&mut self, id: RecordId, member: u8, step: EtcdNote) {
+        let elections = &mut self.causes.elections;
+        let belief = match step {
+            EtcdNote::Started => Belief::Started { since: id },
+            EtcdNote::LeaderLost { .. } => Belief::Leaderless { since: id },
+            EtcdNote::Campaigned { term } => {
+                elections.campaign = Some((term, id));
+                if !matches!(self.belief_of(member), Belief::Led { .. }) {
+                    return;
+                }
+                Belief::Leaderless { since: id }
+            }
+            EtcdNote::Leader { member: leader, term } => {
+                if leader == member {
+                    elections.victory = Some((term, id));
+                }
+                Belief::Led { leader, since: id }
+            }
+            EtcdNote::NoSpace if !self.etcd[usize::from(member)].store().members().alarmed(AlarmKind::NoSpace) => {
+                elections.alarm = Some(id);
+                return;
+            }
+            _ => return,
+        };
+        self.causes.elections.members.insert(member, belief);
+    }
+}

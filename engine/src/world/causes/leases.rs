@@ -1,0 +1,119 @@
+//! Why a Lease was not renewed: that of a node, or that of a leader.
+
+use std::collections::BTreeMap;
+
+use super::Explanation;
+use crate::world::World;
+use crate::world::active_faults::Target;
+use controllers::ControllerManagerEvent;
+use controllers::custom::CustomEvent;
+use kernel::Endpoint;
+use kernel::out::RecordId;
+use kubelet::KubeletEvent;
+use objects::Key;
+use protocol::client::Agent;
+use protocol::event::Event;
+use protocol::process::Process;
+use protocol::trace::{Awaited, What};
+use scheduler::SchedulerEvent;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Leases {
+    /// The last record with which each candidate became the leader.
+    pub leaderships: BTreeMap<Agent, RecordId>,
+    /// The process that has last written each leader's Lease, and the reply to that write.
+    holders: BTreeMap<Key, (Process, RecordId)>,
+    failures: BTreeMap<Process, Failure>,
+}
+
+/// What a process has last met since it has written its Lease. The obstacle may be gone when somebody gives up.
+#[derive(Clone, Copy, Debug, Default)]
+struct Failure {
+    obstacle: Option<RecordId>,
+    reply: Option<RecordId>,
+}
+
+impl World {
+    /// Looks for an obstacle whenever a renewal is due.
+    pub(super) fn watch_renewal(&mut self, event: &Event) {
+        let process = match *event {
+            Event::Kubelet(node, KubeletEvent::RenewLease) => Process::Kubelet(node),
+            Event::ControllerManager(number, ControllerManagerEvent::Elect) => Process::ControllerManager(number),
+            Event::Scheduler(number, SchedulerEvent::Elect) => Process::Scheduler(number),
+            Event::Custom(number, CustomEvent::Elect) => Process::Custom(number),
+            _ => return,
+        };
+        if let Some(obstacle) = self.find_obstacle_to_writes(process) {
+            self.causes.leases.failures.entry(process).or_default().obstacle = Some(obstacle);
+        }
+    }
+
+    /// Takes note of the next record, which is about a Lease.
+    pub(in crate::world) fn remember_lease_reply(&mut self, lease: &Key, what: &What) {
+        let What::Reply { to, verb, code, .. } = *what else { return };
+        let Some(process) = find_process(to) else { return };
+        let id = self.trace.next_id();
+        let leases = &mut self.causes.leases;
+
+        if code >= 400 {
+            leases.failures.entry(process).or_default().reply = Some(id);
+        } else if verb.mutating() {
+            leases.failures.remove(&process);
+            if !matches!(process, Process::Kubelet(_)) {
+                leases.holders.insert(lease.clone(), (process, id));
+            }
+        }
+    }
+
+    /// Explains a wait that has ended because a Lease was not renewed. `key` is that of the Lease or the node.
+    pub(super) fn explain_silence(&self, awaited: Awaited, by: Agent, key: &Key) -> Explanation {
+        match (awaited, find_process(by)) {
+            (Awaited::LeaseRenewal, Some(leader)) => Explanation {
+                cause: self.find_failure_to_renew(leader),
+                behind: self.causes.leases.failures.get(&leader).and_then(|failure| failure.reply),
+            },
+            (Awaited::LeaderLease, _) => Explanation::caused_by(self.find_end_of_holder(key)),
+            (Awaited::NodeHeartbeat, _) => Explanation::caused_by(self.find_silence_of_node(key)),
+            _ => Explanation::default(),
+        }
+    }
+
+    fn find_failure_to_renew(&self, process: Process) -> Option<RecordId> {
+        let earlier = self.causes.leases.failures.get(&process).and_then(|failure| failure.obstacle);
+        self.find_obstacle_to_writes(process).or(earlier).or_else(|| self.find_slowdown_of_writes(process))
+    }
+
+    fn find_slowdown_of_writes(&self, process: Process) -> Option<RecordId> {
+        let mut path = vec![process, Process::ApiServer(self.server_of(process.endpoint())?)];
+        path.extend((0..self.etcd.len() as u8).map(Process::Etcd));
+        self.find_slowdown(&path)
+    }
+
+    fn find_end_of_holder(&self, lease: &Key) -> Option<RecordId> {
+        let (holder, written) = *self.causes.leases.holders.get(lease)?;
+        let end = self.causes.ends.get(&holder).copied().filter(|end| *end > written);
+        end.or_else(|| self.find_failure_to_renew(holder))
+    }
+
+    fn find_silence_of_node(&self, node: &Key) -> Option<RecordId> {
+        let number = self.setup.nodes.iter().position(|spec| spec.name == node.name)?;
+        if let Some(failure) = self.find_failure_to_renew(Process::Kubelet(number as u32)) {
+            return Some(failure);
+        }
+
+        // The kubelet writes its heartbeats, so the node controller does not get them.
+        let manager = self.controller_managers.iter().position(|manager| manager.leading())?;
+        self.faults.find_record(&Target::Watches(Endpoint::ControllerManager(manager as u8)))
+    }
+}
+
+/// The process of an agent that can hold a Lease.
+fn find_process(agent: Agent) -> Option<Process> {
+    match agent {
+        Agent::Kubelet(node) => Some(Process::Kubelet(node)),
+        Agent::ControllerManager(number) => Some(Process::ControllerManager(number)),
+        Agent::Scheduler(number) => Some(Process::Scheduler(number)),
+        Agent::Custom(number) => Some(Process::Custom(number)),
+        _ => None,
+    }
+}

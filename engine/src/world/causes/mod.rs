@@ -1,0 +1,257 @@
+//! The causes that no component can know.
+//!
+//! A component knows why it acts, unless it acts on a silence: a heartbeat that does not come, a write that it has
+//! missed, a request without an answer. The world knows what is in the way, and puts that into the component's record.
+//! If nothing is certain, the record keeps the timer by which the component has noticed the silence.
+//!
+//! All this happens only with a full trace, and never changes a run.
+
+mod deliveries;
+mod elections;
+mod leases;
+mod losses;
+mod obstacles;
+
+use std::collections::BTreeMap;
+
+use super::World;
+use super::active_faults::Target;
+use apiserver::ApiServerEvent;
+use controllers::ControllerManagerEvent;
+use controllers::custom::CustomEvent;
+use etcd::EtcdNote;
+use etcd::event::{EtcdEvent, ProcessEvent};
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
+use kernel::out::RecordId;
+use kubelet::KubeletEvent;
+use objects::{Key, Kind};
+use protocol::client::Agent;
+use protocol::event::{Event, Queued};
+use protocol::metrics::MetricsEvent;
+use protocol::process::{Ending, Process};
+use protocol::trace::note::TrafficStep;
+use protocol::trace::{Note, Origin, What};
+
+/// The records that may explain later ones.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Causes {
+    pub are_wanted: bool,
+    /// The last end of each process.
+    ends: BTreeMap<Process, RecordId>,
+    /// What has last changed the demand on a workload, by the name of its kind.
+    demands: BTreeMap<(String, Key), RecordId>,
+    /// The end of a reconcile within the present event, which has freed a worker of this controller.
+    freed_worker: Option<(Agent, RecordId)>,
+    /// Whether the present event is the end of a wait of the node controller.
+    releases_node: bool,
+    deliveries: deliveries::Deliveries,
+    elections: elections::Elections,
+    leases: leases::Leases,
+    proxies: BTreeMap<u32, losses::ProxyHistory>,
+}
+
+/// What the world adds to a record.
+#[derive(Clone, Copy, Debug, Default)]
+struct Explanation {
+    /// Replaces the cause that the component has named.
+    cause: Option<RecordId>,
+    behind: Option<RecordId>,
+}
+
+impl Explanation {
+    fn caused_by(cause: Option<RecordId>) -> Self {
+        Explanation { cause, behind: None }
+    }
+
+    fn held_up_by(behind: Option<RecordId>) -> Self {
+        Explanation { cause: None, behind }
+    }
+}
+
+impl Causes {
+    pub fn new(are_wanted: bool) -> Self {
+        Causes { are_wanted, ..Causes::default() }
+    }
+
+    /// etcd was restored from a snapshot, so its revisions name other writes.
+    pub fn forget_history(&mut self) {
+        self.deliveries = deliveries::Deliveries::default();
+    }
+
+    pub fn remember_demand(&mut self, (kind, key): &(Kind, Key), cause: RecordId) {
+        if self.are_wanted {
+            self.demands.insert((kind.name().to_owned(), key.clone()), cause);
+        }
+    }
+}
+
+impl World {
+    /// Makes `cause` the cause of whatever `act` does to the cluster.
+    #[doc(hidden)]
+    pub fn because<T>(&mut self, cause: RecordId, act: impl FnOnce(&mut World) -> T) -> T {
+        let before = self.replace_cause(cause);
+        let result = act(self);
+        self.cause = before;
+        result
+    }
+
+    /// The same for a caller that cannot lend the world to a closure. The caller puts the returned cause back.
+    #[doc(hidden)]
+    pub fn replace_cause(&mut self, cause: RecordId) -> RecordId {
+        std::mem::replace(&mut self.cause, cause)
+    }
+
+    /// Records an input of the script that is neither a command nor a fault.
+    #[doc(hidden)]
+    pub fn note_input(&mut self, text: &str) -> RecordId {
+        self.trace.record(self.now, self.cause, Note::new(Agent::Script, What::Input { text: text.into() }))
+    }
+
+    /// A client outside the cluster need not name a cause.
+    pub(super) fn or_present(&self, cause: RecordId) -> RecordId {
+        if cause == RecordId::default() { self.cause } else { cause }
+    }
+
+    #[inline(never)]
+    pub(super) fn handle_with_causes(&mut self, mut queued: Queued) {
+        self.causes.freed_worker = None;
+        self.causes.releases_node = matches!(
+            queued.event,
+            Event::ControllerManager(_, ControllerManagerEvent::Requeue { which: Agent::NodeController, .. })
+        );
+        if let Some(cause) = self.find_cause_of_timer(&queued.event) {
+            queued.cause = cause;
+        }
+        self.watch_renewal(&queued.event);
+        self.explain_delivery(&mut queued);
+        self.watch_proxy(&queued.event);
+
+        self.because(queued.cause, |world| world.handle_event(queued));
+    }
+
+    /// The cause of a timer that has nothing to do with the event in which the timer was set.
+    fn find_cause_of_timer(&self, event: &Event) -> Option<RecordId> {
+        let origin = match event {
+            Event::Etcd(member, EtcdEvent::Process { event, .. }) => match event {
+                ProcessEvent::Tick => return self.find_lack_of_leader(*member).or(Some(Origin::Raft.as_cause())),
+                ProcessEvent::LeaseTick
+                | ProcessEvent::WatchSync
+                | ProcessEvent::ProgressTick
+                | ProcessEvent::AutoCompact => Origin::Housekeeping,
+                _ => return None,
+            },
+            Event::ApiServer(server, ApiServerEvent::Silent(member)) => {
+                return self.find_obstacle_to(Process::ApiServer(*server).endpoint(), Process::Etcd(*member));
+            }
+            Event::Silence { client, server } => return self.find_obstacle_to(*client, Process::ApiServer(*server)),
+            Event::Kubelet(_, KubeletEvent::StatusCheck) => Origin::Heartbeat,
+            Event::Kubelet(_, KubeletEvent::Evict)
+            | Event::ControllerManager(_, ControllerManagerEvent::Tick(_))
+            | Event::Custom(_, CustomEvent::Resync) => Origin::Check,
+            Event::MetricsServer(MetricsEvent::Scrape) => Origin::Scrape,
+            Event::ApiServer(_, ApiServerEvent::Compact) | Event::Kubelet(_, KubeletEvent::CollectImages) => {
+                Origin::Housekeeping
+            }
+            _ => return None,
+        };
+        Some(origin.as_cause())
+    }
+
+    /// Writes the record of a component, with what the world knows about its cause.
+    #[inline(never)]
+    pub(super) fn record_explained(&mut self, named: RecordId, note: Note) {
+        let explanation = self.explain(named, &note);
+        self.remember(&note);
+
+        self.trace.record(self.now, explanation.cause.unwrap_or(named), note);
+        if let Some(behind) = explanation.behind.and_then(keep_record) {
+            self.trace.put_last_behind(behind);
+        }
+    }
+
+    fn explain(&self, named: RecordId, note: &Note) -> Explanation {
+        match (&note.what, note.by, &note.object) {
+            (What::Etcd(step), Agent::Etcd(member), _) => Explanation::caused_by(self.explain_election(member, *step)),
+            // A watch of etcd that catches up does not know the causes of its events.
+            (What::Committed { revision, .. }, ..) if keep_record(named).is_none() => {
+                Explanation::caused_by(self.causes.deliveries.find_write(*revision))
+            }
+            (What::Reply { code: 500.., .. }, Agent::ApiServer(server), _) => {
+                Explanation::held_up_by(self.find_obstacle_to_storage(server))
+            }
+            (What::Wait(wait), by, Some((_, key))) => self.explain_silence(wait.awaited, by, key),
+            (What::Reconcile, by, _) => Explanation::held_up_by(self.find_turn(by, named)),
+            (What::Scaling(_), _, Some((_, key))) => Explanation::held_up_by(self.find_cause_of_demand(key)),
+            (What::Traffic(passing), Agent::Traffic(number), _) if passing.step == TrafficStep::Loses => {
+                self.explain_loss(number - 1, named)
+            }
+            _ => Explanation::default(),
+        }
+    }
+
+    /// Keeps the id of the next record if later records may need it.
+    fn remember(&mut self, note: &Note) {
+        let id = self.trace.next_id();
+        self.causes.deliveries.remember(id, note);
+        self.remember_proxy(id, note);
+        match (&note.what, note.by, &note.object) {
+            // `stop_etcd` ends a member without a record of its process.
+            (What::Etcd(EtcdNote::Stopped), Agent::Etcd(member), _) => {
+                drop(self.causes.ends.insert(Process::Etcd(member), id))
+            }
+            (What::Etcd(step), Agent::Etcd(member), _) => self.remember_election(id, member, *step),
+            (What::Reply { .. }, _, Some((Kind::Lease, key))) => self.remember_lease_reply(key, &note.what),
+            (What::Leading, by, _) => drop(self.causes.leases.leaderships.insert(by, id)),
+            (What::Reconciled { .. }, by, _) => self.causes.freed_worker = Some((by, id)),
+            _ => {}
+        }
+    }
+
+    pub(super) fn record_ending(&mut self, process: Process, how: Ending, cause: RecordId) -> RecordId {
+        let fault = match (process, how) {
+            (Process::Etcd(member), Ending::DiskFull) => self.faults.find_record(&Target::FullDisk(member)),
+            _ => None,
+        };
+        let ended =
+            self.trace.record(self.now, fault.unwrap_or(cause), Note::new(process.agent(), What::Ended { how }));
+        if self.causes.are_wanted {
+            self.causes.ends.insert(process, ended);
+        }
+        ended
+    }
+
+    /// What a key in a work queue has waited for since the record `queued`.
+    fn find_turn(&self, by: Agent, queued: RecordId) -> Option<RecordId> {
+        if let Some(leading) = self.causes.leases.leaderships.get(&by).filter(|leading| queued < **leading) {
+            return Some(*leading);
+        }
+        // The nodes of a zone share one wait, and each has its own cause.
+        if self.causes.releases_node {
+            return Some(self.cause);
+        }
+        let is_earlier = queued < keep_record(self.cause)?;
+        match self.causes.freed_worker {
+            Some((controller, end)) if controller == by && is_earlier => Some(end),
+            _ => None,
+        }
+    }
+
+    /// What has set the demand on the target of a HorizontalPodAutoscaler.
+    fn find_cause_of_demand(&self, autoscaler: &Key) -> Option<RecordId> {
+        let object = self.object(Kind::HorizontalPodAutoscaler, autoscaler)?;
+        let target = &object.as_resource::<HorizontalPodAutoscaler>()?.api.spec.scale_target_ref;
+        self.causes.demands.get(&(target.kind.clone(), Key::new(&autoscaler.namespace, &target.name))).copied()
+    }
+}
+
+/// `None` if a cause is missing, or stands for an origin.
+fn keep_record(cause: RecordId) -> Option<RecordId> {
+    (cause != RecordId::default() && Origin::of_cause(cause).is_none()).then_some(cause)
+}
+
+/// `None` unless there is exactly one suspect.
+fn keep_only(suspects: impl IntoIterator<Item = RecordId>) -> Option<RecordId> {
+    let mut suspects = suspects.into_iter();
+    let first = suspects.next()?;
+    suspects.all(|other| other == first).then_some(first)
+}
