@@ -6,6 +6,7 @@
 
 mod budgets;
 mod caches;
+mod causes;
 mod cpu;
 mod history;
 mod network;
@@ -278,6 +279,7 @@ impl Watcher {
             self.given_up.record(&record.note);
             let ctx = Context { now, fault_free: self.fault_free, world, objects: &self.objects };
             self.sometimes.record(&record.note);
+            causes::check(record)?;
             self.history.record(record)?;
             self.rollouts.record(record);
             self.pods.record(&record.note, &ctx)?;
