@@ -10,6 +10,7 @@
 //! Models: nothing of Kubernetes; it stands for the programs.
 
 use k8s_openapi::api::core::v1 as api;
+use kernel::out::RecordId;
 use protocol::kubelet::ProbeKind;
 
 use super::program::{self, ANNOTATION, annotation_of};
@@ -71,11 +72,18 @@ impl Health {
         since: Instant,
         schedule: Schedule<Outcome>,
         until_restart: bool,
+        cause: RecordId,
     ) {
         self.overrides.retain(|set| which.is_some() && set.which != which);
         if !schedule.steps().is_empty() {
-            self.overrides.push(HealthOverride { which, since, schedule, until_restart });
+            self.overrides.push(HealthOverride { which, since, schedule, until_restart, cause });
         }
+    }
+
+    /// The cause of the override that decides a probe at `at`.
+    pub(super) fn find_cause(&self, which: ProbeKind, at: Instant) -> Option<RecordId> {
+        let mut overrides = self.overrides.iter().filter(|set| set.which.is_none_or(|of| of == which));
+        overrides.rfind(|set| set.schedule.at(set.since, at).0.is_some()).map(|set| set.cause)
     }
 
     /// The result of a probe at `at`, and the time until which it is valid. `asks`: whether the probe needs the
@@ -145,8 +153,8 @@ mod tests {
         health.begin(&meta, &container);
         let now = Instant::START + Duration::from_secs(5);
         let schedule = |text| Schedule::parse(text, Outcome::parse).expect("a schedule");
-        health.set_override(None, now, schedule("500"), false);
-        health.set_override(Some(ProbeKind::Liveness), now, schedule("10s: ok"), true);
+        health.set_override(None, now, schedule("500"), false, RecordId(1));
+        health.set_override(Some(ProbeKind::Liveness), now, schedule("10s: ok"), true, RecordId(2));
         let at =
             |health: &Health, which, seconds| health.at(which, true, &program, now + Duration::from_secs(seconds)).0;
         assert_eq!(at(&health, ProbeKind::Liveness, 1), Outcome::Status(500));
@@ -155,7 +163,7 @@ mod tests {
         assert_eq!(at(&health, ProbeKind::Readiness, 10), Outcome::Status(500));
         health.begin(&meta, &container);
         assert_eq!(at(&health, ProbeKind::Liveness, 10), Outcome::Status(500));
-        health.set_override(None, now, schedule(""), false);
+        health.set_override(None, now, schedule(""), false, RecordId(1));
         assert_eq!(at(&health, ProbeKind::Liveness, 10), Outcome::Ok);
     }
 }

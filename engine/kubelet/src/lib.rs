@@ -170,7 +170,7 @@ pub struct Kubelet {
     next_ip: u32,
     containers: u64,
     /// Overrides that scripts set for pods that start later.
-    standing: Vec<Arc<StandingOverride>>,
+    standing: Vec<(Arc<StandingOverride>, RecordId)>,
     precedents: Arc<Precedents>,
 }
 
@@ -225,7 +225,7 @@ pub(crate) struct Context<'a, 'b> {
     next_ip: &'a mut u32,
     containers: &'a mut u64,
     node_ip: std::net::Ipv4Addr,
-    standing: &'a [Arc<StandingOverride>],
+    standing: &'a [(Arc<StandingOverride>, RecordId)],
     precedents: &'a Precedents,
 }
 

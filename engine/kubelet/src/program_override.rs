@@ -4,6 +4,8 @@
 //!
 //! Models: nothing of Kubernetes; it stands for the programs.
 
+use kernel::out::RecordId;
+use protocol::trace::Origin;
 use std::sync::Arc;
 
 use super::state::{Ending, PodWorker, Run};
@@ -13,8 +15,14 @@ pub use protocol::kubelet::{Override, ProgramOverride, StandingOverride};
 impl Kubelet {
     /// Adds an override for pods that start later.
     pub fn add_standing_override(&mut self, word: &Arc<StandingOverride>) {
-        self.standing.retain(|before| !word.covers(before));
-        self.standing.push(word.clone());
+        self.add_standing_override_for(word, Origin::Script.as_cause());
+    }
+
+    /// The same, with the cause of the probes' results.
+    #[doc(hidden)]
+    pub fn add_standing_override_for(&mut self, word: &Arc<StandingOverride>, cause: RecordId) {
+        self.standing.retain(|(before, _)| !word.covers(before));
+        self.standing.push((word.clone(), cause));
     }
 
     /// Copies the overrides of another node.
@@ -40,7 +48,7 @@ impl PodWorker {
             match &change.what {
                 Override::Health { which, schedule, until_restart } => {
                     let Some(probes) = container.probes.as_deref_mut() else { continue };
-                    probes.health.set_override(*which, now, schedule.clone(), *until_restart);
+                    probes.health.set_override(*which, now, schedule.clone(), *until_restart, ctx.out.cause());
                     if kubelet_runs {
                         self.plan_all(n, ctx);
                     }

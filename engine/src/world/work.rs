@@ -173,6 +173,8 @@ impl World {
             server.fall_asleep();
         }
         for (node, pod, bytes) in demands {
+            let target = self.metrics_server.as_ref().and_then(|server| server.find_target_of(pod));
+            let cause = target.and_then(|target| self.causes.find_demand(target)).unwrap_or(cause);
             self.tell_pod(node, pod, Override::Holds(i64::try_from(bytes).unwrap_or(i64::MAX)), cause);
         }
     }

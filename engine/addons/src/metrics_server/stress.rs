@@ -6,6 +6,7 @@
 use super::demand::{Curve, Demand};
 use super::{MetricsServer, Target};
 use kernel::{Duration, Instant};
+use objects::Uid;
 use protocol::setup::Setup;
 
 /// What a stressed workload had before.
@@ -56,6 +57,12 @@ impl MetricsServer {
     pub fn find_demand(&self, target: &Target) -> Option<(&Demand, Instant, u64)> {
         let workload = self.workloads.get(target)?;
         Some((&workload.demand, workload.began, workload.pods.len() as u64))
+    }
+
+    /// The target whose demand applies to a pod.
+    #[doc(hidden)]
+    pub fn find_target_of(&self, pod: Uid) -> Option<&Target> {
+        Some(self.workloads.get_index(self.meters.get(&pod)?.workload?)?.0)
     }
 
     /// A pod without a demand of its own starts from its share of its controller's.

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1 as api;
 pub use protocol::kubelet::ProbeKind;
 use protocol::kubelet::{Outcome, PodEvent};
+use protocol::trace::Origin;
 
 pub(crate) use self::answers::{limit, port};
 pub(crate) use self::network::{path_of, port_of, redirect_of, request_of};
@@ -73,8 +74,9 @@ impl PodWorker {
         let (Some(spec), Some(probes)) = (specs.nth(n), self.probes(n)) else { return };
         probes.each().for_each(Prober::anew);
         if probes.health.begin(&pod.meta, spec) {
-            let standing = ctx.standing.iter().filter(|word| word.is_for(&pod.meta));
-            standing.for_each(|word| probes.health.set_override(word.which, word.since, word.schedule.clone(), false));
+            for (word, cause) in ctx.standing.iter().filter(|(word, _)| word.is_for(&pod.meta)) {
+                probes.health.set_override(word.which, word.since, word.schedule.clone(), false, *cause);
+            }
         }
         starts.into_iter().flatten().for_each(|(which, time)| probes.health.fail_at_first(which, time));
         self.plan(n, ProbeKind::Startup, ctx.out.now(), false, ctx);
@@ -283,7 +285,9 @@ impl PodWorker {
             return self.plan(n, which, next, true, ctx);
         }
         let limit = answers::limit(probe);
-        let outcome = if self.is_run(n, which, tick) || self.is_under_way(n, which) {
+        let overridden_by = probes.health.find_cause(which, tick);
+        let is_run = self.is_run(n, which, tick) || self.is_under_way(n, which);
+        let outcome = if is_run {
             match self.run_probe(n, which, (tick, due), limit, ctx) {
                 Some(outcome) => outcome,
                 None => return,
@@ -299,6 +303,7 @@ impl PodWorker {
         if ok {
             self.trust_probe(n, which, ctx);
         } else {
+            ctx.out.because(overridden_by.unwrap_or(ctx.out.cause()));
             self.record_unhealthy(n, which, &outcome, ctx);
         }
         let Some(prober) = self.probes(n).and_then(|probes| probes.get(which)) else { return };
@@ -309,7 +314,13 @@ impl PodWorker {
         if kills {
             prober.hold();
         } else if which != ProbeKind::Startup || !ok {
+            // If a program fails a probe that it has passed before, its start is not the reason.
+            let cause = ctx.out.cause();
+            if is_run && ok && (changed || which == ProbeKind::Liveness) {
+                ctx.out.because(Origin::Check.as_cause());
+            }
             self.plan(n, which, next, true, ctx);
+            ctx.out.because(cause);
         }
         if changed {
             self.result_changed(n, which, ok, ctx);

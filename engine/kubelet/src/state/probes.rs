@@ -4,6 +4,7 @@ use k8s_openapi::api::core::v1 as api;
 
 use super::Prober;
 use kernel::Instant;
+use kernel::out::RecordId;
 use protocol::kubelet::schedule::Schedule;
 use protocol::kubelet::{Outcome, ProbeKind};
 
@@ -68,4 +69,5 @@ pub(crate) struct HealthOverride {
     pub(crate) since: Instant,
     pub(crate) schedule: Schedule<Outcome>,
     pub(crate) until_restart: bool,
+    pub(crate) cause: RecordId,
 }

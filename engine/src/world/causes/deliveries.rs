@@ -109,6 +109,11 @@ impl World {
             None => self.faults.find_record_with(&Target::Watches(watcher.endpoint()), delays),
         };
 
+        let is_handover = opened.is_some() && matches!(watcher, Process::ControllerManager(_));
+        if is_handover {
+            self.causes.handover.remember_list(queued.cause);
+        }
+
         for event in events {
             let mut write = keep_record(event.cause);
             if write.is_none() && event.object.is_some() && known.is_some_and(|known| known < event.resource_version) {
@@ -117,6 +122,9 @@ impl World {
             event.cause = write.unwrap_or(queued.cause);
             if let (Some(_), Some(obstacle)) = (write, obstacle) {
                 self.record_late_event(watcher, event, obstacle);
+                if is_handover && let Some(object) = &event.object {
+                    self.causes.handover.remember_missed(object, event.cause);
+                }
             }
         }
     }

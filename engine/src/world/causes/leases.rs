@@ -14,6 +14,7 @@ use objects::Key;
 use protocol::client::Agent;
 use protocol::event::Event;
 use protocol::process::Process;
+use protocol::request::Verb;
 use protocol::trace::{Awaited, What};
 use scheduler::SchedulerEvent;
 
@@ -55,7 +56,7 @@ impl World {
         let id = self.trace.next_id();
         let leases = &mut self.causes.leases;
 
-        if code >= 400 {
+        if code >= 400 && verb != Verb::Watch {
             leases.failures.entry(process).or_default().reply = Some(id);
         } else if verb.mutating() {
             leases.failures.remove(&process);

@@ -8,6 +8,7 @@
 
 mod deliveries;
 mod elections;
+mod handover;
 mod leases;
 mod losses;
 mod obstacles;
@@ -46,6 +47,7 @@ pub(super) struct Causes {
     releases_node: bool,
     deliveries: deliveries::Deliveries,
     elections: elections::Elections,
+    handover: handover::Handover,
     leases: leases::Leases,
     proxies: BTreeMap<u32, losses::ProxyHistory>,
 }
@@ -76,6 +78,10 @@ impl Causes {
     /// etcd was restored from a snapshot, so its revisions name other writes.
     pub fn forget_history(&mut self) {
         self.deliveries = deliveries::Deliveries::default();
+    }
+
+    pub fn find_demand(&self, (kind, key): &(Kind, Key)) -> Option<RecordId> {
+        self.demands.get(&(kind.name().to_owned(), key.clone())).copied()
     }
 
     pub fn remember_demand(&mut self, (kind, key): &(Kind, Key), cause: RecordId) {
@@ -180,7 +186,10 @@ impl World {
                 Explanation::held_up_by(self.find_obstacle_to_storage(server))
             }
             (What::Wait(wait), by, Some((_, key))) => self.explain_silence(wait.awaited, by, key),
-            (What::Reconcile, by, _) => Explanation::held_up_by(self.find_turn(by, named)),
+            (What::Reconcile, by, Some(object)) => match self.causes.handover.find_cause(by, object, named) {
+                Some(cause) => Explanation { cause: Some(cause), behind: Some(named) },
+                None => Explanation::held_up_by(self.find_turn(by, named)),
+            },
             (What::Scaling(_), _, Some((_, key))) => Explanation::held_up_by(self.find_cause_of_demand(key)),
             (What::Traffic(passing), Agent::Traffic(number), _) if passing.step == TrafficStep::Loses => {
                 self.explain_loss(number - 1, named)
@@ -193,11 +202,12 @@ impl World {
     fn remember(&mut self, note: &Note) {
         let id = self.trace.next_id();
         self.causes.deliveries.remember(id, note);
+        self.causes.handover.remember(id, note);
         self.remember_proxy(id, note);
         match (&note.what, note.by, &note.object) {
             // `stop_etcd` ends a member without a record of its process.
             (What::Etcd(EtcdNote::Stopped), Agent::Etcd(member), _) => {
-                drop(self.causes.ends.insert(Process::Etcd(member), id))
+                self.causes.ends.insert(Process::Etcd(member), id);
             }
             (What::Etcd(step), Agent::Etcd(member), _) => self.remember_election(id, member, *step),
             (What::Reply { .. }, _, Some((Kind::Lease, key))) => self.remember_lease_reply(key, &note.what),

@@ -619,7 +619,7 @@ impl Session {
         match asked.job {
             Some(Job::Run(command)) => {
                 let open = (command.open && command.stdin.is_some()).then(|| command.id());
-                self.world.because(record, |world| world.run_command(command));
+                self.world.run_command(command);
                 if let Some(command) = open {
                     self.client_io().connect_input(process, command);
                 }

@@ -7,6 +7,7 @@ use diagnostics::Diagnostic;
 use go::humanize::counted;
 use k8s_openapi::api::core::v1::Container;
 use wavetank_engine::World;
+use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kubelet::health::Outcome;
 use wavetank_engine::kubelet::probes::ProbeKind;
 use wavetank_engine::kubelet::program_override::{Override, ProgramOverride, StandingOverride};
@@ -223,14 +224,14 @@ impl Session {
         }
     }
 
-    /// Sends a message to the programs of pods; returns the number of pods. `what` describes it in the trace.
+    /// Sends a message to the programs of pods; returns the number of pods, and the record with the text `what`.
     fn send_to_programs(
         &mut self,
         pods: &[Pods],
         container: Option<&str>,
         word: &Override,
         what: &str,
-    ) -> Result<String, Diagnostic> {
+    ) -> Result<(String, RecordId), Diagnostic> {
         let mut placed: Vec<(u32, Uid)> = pods.iter().flat_map(|pods| pods.placed(&self.world)).collect();
         placed.sort_unstable();
         placed.dedup();
@@ -253,7 +254,7 @@ impl Session {
             );
         }
         self.world.replace_cause(before);
-        Ok(counted(placed.len(), "pod"))
+        Ok((counted(placed.len(), "pod"), input))
     }
 }
 
@@ -279,14 +280,14 @@ impl Actions<'_> {
         let word = Override::Health { which, schedule: schedule.clone(), until_restart };
         let of = if probe == "all" { "probes".to_owned() } else { format!("{probe} probes") };
         let now = if text.is_empty() { AS_ANNOTATED } else { outcome.trim() };
-        let count = self.session.send_to_programs(pods, None, &word, &format!("{of} set to \"{now}\""))?;
+        let (count, input) = self.session.send_to_programs(pods, None, &word, &format!("{of} set to \"{now}\""))?;
         let mut standings = Vec::new();
         if !until_restart {
             let later: Vec<_> = pods.iter().filter_map(|pods| pods.later(&self.session.world)).collect();
             for (namespace, selector) in later {
                 let (namespace, since) = (namespace.as_str().into(), self.session.world.now());
                 let standing = StandingOverride { namespace, pods: selector, which, since, schedule: schedule.clone() };
-                self.session.world.override_standing(standing.clone());
+                self.session.world.because(input, |world| world.override_standing(standing.clone()));
                 standings.push(standing);
             }
         }
@@ -310,7 +311,7 @@ impl Actions<'_> {
     }
 
     pub fn kill_container(&mut self, pods: &[Pods], container: Option<&str>) -> Result<String, Diagnostic> {
-        let count = self.session.send_to_programs(pods, container, &Override::Exits(KILLED), "SIGKILL")?;
+        let (count, _) = self.session.send_to_programs(pods, container, &Override::Exits(KILLED), "SIGKILL")?;
         let which = container.map_or_else(|| "the containers".to_owned(), |name| format!("container {name}"));
         let said = format!("{which} of {count} killed (SIGKILL)");
         self.session.count_as_fault();
