@@ -70,7 +70,9 @@ impl<V: Value> Member<V> {
             let leading = self.causes.remove(entry.index);
             out.because(leading.unwrap_or(command.cause));
             let revision = self.store.revision();
-            if leading.is_some() || pending.is_some() || !self.watchers.is_empty() && revision > before {
+            // A leader also records the writes of its predecessor, which a watch may get later.
+            let has_readers = self.raft.is_leader() || !self.watchers.is_empty();
+            if leading.is_some() || pending.is_some() || has_readers && revision > before {
                 let cause = out.note(EtcdNote::Applied { index: entry.index, revision });
                 causes.push((revision, cause));
             }

@@ -6,6 +6,7 @@
 
 use protocol::kubelet::PodEvent;
 use protocol::kubelet::full_image_name;
+use protocol::trace::{Awaited, Note};
 
 use super::Context;
 use super::images;
@@ -68,6 +69,10 @@ impl PodWorker {
         pull.began = ctx.out.now();
         // The pull before it in the queue may belong to any other pod.
         ctx.out.because(pull.cause);
+        let waited = pull.began.since(pull.queued);
+        if waited > Duration::ZERO {
+            ctx.out.note(Note::wait(ctx.agent(), (self.object.kind(), self.object.key()), Awaited::PullQueue, waited));
+        }
         self.pulls += 1;
         if !ctx.images.may_pull(ctx.out.now()) {
             return self.pulled(n, Some("pull QPS exceeded"), ctx);

@@ -37,6 +37,8 @@ pub enum Awaited {
     NodeTaint,
     /// A kube-proxy may write its rules again.
     RuleSync,
+    /// A kubelet has pulled the images of other pods first.
+    PullQueue,
     /// A client repeats a request for which the API server had no seat.
     Seat,
     /// A candidate has waited until the Lease of the last leader was free.
@@ -84,6 +86,7 @@ impl Awaited {
         Awaited::Scheduling,
         Awaited::NodeTaint,
         Awaited::RuleSync,
+        Awaited::PullQueue,
         Awaited::Seat,
         Awaited::LeaderLease,
         Awaited::LeaseRenewal,
@@ -114,6 +117,7 @@ impl Awaited {
             Awaited::Scheduling => "scheduling",
             Awaited::NodeTaint => "node-taint",
             Awaited::RuleSync => "rule-sync",
+            Awaited::PullQueue => "pull-queue",
             Awaited::Seat => "seat",
             Awaited::LeaderLease => "leader-lease",
             Awaited::LeaseRenewal => "lease-renewal",
@@ -142,7 +146,7 @@ impl Awaited {
             | Awaited::Retry
             | Awaited::FailedPods
             | Awaited::Scheduling => WaitReason::BackOff,
-            Awaited::NodeTaint | Awaited::RuleSync => WaitReason::RateLimit,
+            Awaited::NodeTaint | Awaited::RuleSync | Awaited::PullQueue => WaitReason::RateLimit,
             Awaited::Seat => WaitReason::Seat,
             Awaited::LeaderLease | Awaited::LeaseRenewal => WaitReason::Lease,
             Awaited::NodeHeartbeat
@@ -167,6 +171,7 @@ impl Awaited {
                 | Awaited::LeaderLease
                 | Awaited::LeaseRenewal
                 | Awaited::NodeHeartbeat
+                | Awaited::PullQueue
                 | Awaited::Delivery
         )
     }

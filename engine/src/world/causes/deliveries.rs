@@ -58,13 +58,12 @@ impl Deliveries {
 
     pub fn remember(&mut self, record: RecordId, note: &Note) {
         match (&note.what, &note.object) {
-            (&What::Etcd(EtcdNote::Applied { revision, .. }), _)
-                if self.writes.back().is_none_or(|last| last.revision < revision) =>
-            {
+            (&What::Etcd(EtcdNote::Applied { revision, .. }), _) if self.find_place(revision).is_none() => {
                 if self.writes.len() == REMEMBERED {
                     self.writes.pop_front();
                 }
-                self.writes.push_back(Write { revision, record, is_reported: false });
+                let place = self.writes.partition_point(|write| write.revision < revision);
+                self.writes.insert(place, Write { revision, record, is_reported: false });
             }
             (&What::Committed { revision, .. }, _) => {
                 if let Some(place) = self.find_place(revision).filter(|place| !self.writes[*place].is_reported) {
@@ -94,7 +93,8 @@ impl World {
     /// Gives each event that arrives at a watcher its cause.
     pub(super) fn explain_delivery(&mut self, queued: &mut Queued) {
         let Some((watcher, events)) = find_watch_events(&mut queued.event) else { return };
-        if !self.is_running(watcher) {
+        // A process that hangs gets the events again when it continues.
+        if !self.is_running(watcher) || self.is_hanging(watcher) {
             return;
         }
 
@@ -109,7 +109,8 @@ impl World {
             None => self.faults.find_record_with(&Target::Watches(watcher.endpoint()), delays),
         };
 
-        let is_handover = opened.is_some() && matches!(watcher, Process::ControllerManager(_));
+        let is_manager = matches!(watcher, Process::ControllerManager(_));
+        let is_handover = is_manager && opened.is_some();
         if is_handover {
             self.causes.handover.remember_list(queued.cause);
         }
@@ -125,6 +126,9 @@ impl World {
                 if is_handover && let Some(object) = &event.object {
                     self.causes.handover.remember_missed(object, event.cause);
                 }
+            }
+            if is_manager {
+                self.causes.spec_changes.see(event);
             }
         }
     }

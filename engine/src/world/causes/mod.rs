@@ -12,6 +12,7 @@ mod handover;
 mod leases;
 mod losses;
 mod obstacles;
+mod spec_changes;
 
 use std::collections::BTreeMap;
 
@@ -50,6 +51,7 @@ pub(super) struct Causes {
     handover: handover::Handover,
     leases: leases::Leases,
     proxies: BTreeMap<u32, losses::ProxyHistory>,
+    spec_changes: spec_changes::SpecChanges,
 }
 
 /// What the world adds to a record.
@@ -186,10 +188,7 @@ impl World {
                 Explanation::held_up_by(self.find_obstacle_to_storage(server))
             }
             (What::Wait(wait), by, Some((_, key))) => self.explain_silence(wait.awaited, by, key),
-            (What::Reconcile, by, Some(object)) => match self.causes.handover.find_cause(by, object, named) {
-                Some(cause) => Explanation { cause: Some(cause), behind: Some(named) },
-                None => Explanation::held_up_by(self.find_turn(by, named)),
-            },
+            (What::Reconcile, _, Some(object)) => self.explain_reconcile(note, object, named),
             (What::Scaling(_), _, Some((_, key))) => Explanation::held_up_by(self.find_cause_of_demand(key)),
             (What::Traffic(passing), Agent::Traffic(number), _) if passing.step == TrafficStep::Loses => {
                 self.explain_loss(number - 1, named)
@@ -198,11 +197,20 @@ impl World {
         }
     }
 
+    fn explain_reconcile(&self, note: &Note, object: &(Kind, Key), queued: RecordId) -> Explanation {
+        let new_spec = self.causes.spec_changes.find_cause(note, queued);
+        match self.causes.handover.find_cause(note.by, object, queued) {
+            Some(left_over) => Explanation { cause: new_spec.or(Some(left_over)), behind: Some(queued) },
+            None => Explanation { cause: new_spec, behind: self.find_turn(note.by, new_spec.unwrap_or(queued)) },
+        }
+    }
+
     /// Keeps the id of the next record if later records may need it.
     fn remember(&mut self, note: &Note) {
         let id = self.trace.next_id();
         self.causes.deliveries.remember(id, note);
         self.causes.handover.remember(id, note);
+        self.causes.spec_changes.remember(id, note);
         self.remember_proxy(id, note);
         match (&note.what, note.by, &note.object) {
             // `stop_etcd` ends a member without a record of its process.
