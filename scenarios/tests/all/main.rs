@@ -76,6 +76,7 @@ mod reading;
 mod real_controllers;
 #[cfg(unix)]
 mod real_programs;
+mod recorded_causes;
 mod recorded_verdicts;
 #[cfg(unix)]
 mod rendering;
