@@ -56,15 +56,19 @@ impl Deliveries {
         self.writes.binary_search_by_key(&revision, |write| write.revision).ok()
     }
 
+    /// The first record about a revision counts.
+    fn remember_write(&mut self, revision: u64, record: RecordId) {
+        if let Err(place) = self.writes.binary_search_by_key(&revision, |write| write.revision) {
+            self.writes.insert(place, Write { revision, record, is_reported: false });
+        }
+        if self.writes.len() > REMEMBERED {
+            self.writes.pop_front();
+        }
+    }
+
     pub fn remember(&mut self, record: RecordId, note: &Note) {
         match (&note.what, &note.object) {
-            (&What::Etcd(EtcdNote::Applied { revision, .. }), _) if self.find_place(revision).is_none() => {
-                if self.writes.len() == REMEMBERED {
-                    self.writes.pop_front();
-                }
-                let place = self.writes.partition_point(|write| write.revision < revision);
-                self.writes.insert(place, Write { revision, record, is_reported: false });
-            }
+            (&What::Etcd(EtcdNote::Applied { revision, .. }), _) => self.remember_write(revision, record),
             (&What::Committed { revision, .. }, _) => {
                 if let Some(place) = self.find_place(revision).filter(|place| !self.writes[*place].is_reported) {
                     self.writes[place] = Write { revision, record, is_reported: true };
@@ -90,6 +94,25 @@ impl Deliveries {
 }
 
 impl World {
+    /// Lets an etcd member apply entries. If their leader has ended before it could apply them, no record has their
+    /// revisions, and only the log has their causes.
+    pub(super) fn apply_entries(&mut self, number: u8, queued: Queued) {
+        let member = &self.etcd[usize::from(number)];
+        let first_index = member.applied_index() + 1;
+        let first_revision = member.store().revision() + 1;
+        self.handle_event(queued);
+
+        let member = &self.etcd[usize::from(number)];
+        let entries = (first_index..=member.applied_index()).filter_map(|index| member.raft().log().get(index));
+        let causes = entries.filter_map(|entry| Some(entry.data.as_ref()?.cause));
+        // If an entry has changed nothing, it is not known which one.
+        if first_revision + causes.clone().count() as u64 == member.store().revision() + 1 {
+            for (revision, cause) in (first_revision..).zip(causes) {
+                self.causes.deliveries.remember_write(revision, cause);
+            }
+        }
+    }
+
     /// Gives each event that arrives at a watcher its cause.
     pub(super) fn explain_delivery(&mut self, queued: &mut Queued) {
         let Some((watcher, events)) = find_watch_events(&mut queued.event) else { return };

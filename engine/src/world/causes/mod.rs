@@ -134,7 +134,12 @@ impl World {
         self.explain_delivery(&mut queued);
         self.watch_proxy(&queued.event);
 
-        self.because(queued.cause, |world| world.handle_event(queued));
+        self.because(queued.cause, |world| match queued.event {
+            Event::Etcd(member, EtcdEvent::Process { event: ProcessEvent::Applied(_), .. }) => {
+                world.apply_entries(member, queued)
+            }
+            _ => world.handle_event(queued),
+        });
     }
 
     /// The cause of a timer that has nothing to do with the event in which the timer was set.
