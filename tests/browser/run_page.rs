@@ -25,7 +25,7 @@ fn main() {
     let script = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("browser/page.rhai");
     let run = run(&Script::read(&script).expect("the script"));
     let address = write(&run, &folder.join("run.html"));
-    let checks: [(&str, Check); 13] = [
+    let checks: [(&str, Check); 14] = [
         ("text of users is text", text_is_text),
         ("tables are what kubectl printed", tables_are_what_kubectl_printed),
         ("the keyboard steps from event to event and to causes", keyboard_steps),
@@ -37,6 +37,7 @@ fn main() {
         ("time passes while the page plays", plays),
         ("objects are found and selected", finds_objects),
         ("the address holds the instant", address_holds_the_instant),
+        ("the keyboard selects bars", keyboard_selects_bars),
         ("every control has a name", controls_have_names),
         ("large steps are drawn at once", draws_at_once),
     ];
@@ -49,10 +50,16 @@ fn main() {
     open(&mut browser, &without_pods);
     assert_eq!(browser.text("document.getElementById('summary').textContent"), "1 node, 0 pods");
     println!("ok  a cluster without pods is shown");
+    let losses = run_with_losses();
+    let with_losses = write(&losses, &folder.join("with-losses.html"));
+    open(&mut browser, &with_losses);
+    click_shows_the_answer_of_why(&mut browser, &losses);
+    println!("ok  a click on a burst or a bar shows the answer of why");
     assert_eq!(browser.console(), Vec::<String>::new(), "the console is empty");
     let requests = browser.events("Network.requestWillBeSent");
     let urls = requests.iter().map(|event| &event["request"]["url"]);
-    let others: Vec<&Value> = urls.filter(|url| **url != *address && **url != *without_pods).collect();
+    let others: Vec<&Value> =
+        urls.filter(|url| **url != *address && **url != *without_pods && **url != *with_losses).collect();
     assert!(others.is_empty(), "the page makes no request: {others:?}");
     println!("ok  the console is empty, and nothing was requested");
     drop(browser);
@@ -63,6 +70,21 @@ fn main() {
 fn run_without_pods() -> Run {
     let text = "cluster(#{ nodes: 1 }); run_for(\"1s\");";
     run(&Script { name: "without-pods.rhai".into(), folder: ".".into(), text: text.into() })
+}
+
+fn run_with_losses() -> Run {
+    let text = r#"cluster(#{ nodes: 2 });
+        kubectl("create deployment web --image=nginx:1.27 --replicas=2");
+        kubectl("set env deployment/web 'A=<img src=x>'");
+        kubectl("expose deployment web --port=80");
+        wait("deployment/web", "rolled out");
+        traffic("service/web", #{ rps: 50 });
+        run_for("5s");
+        crash("node/worker-1");
+        run_for("90s");
+        why("traffic/web");
+        why("node/worker-1");"#;
+    run(&Script { name: "with-losses.rhai".into(), folder: ".".into(), text: text.into() })
 }
 
 fn run(script: &Script) -> Run {
@@ -303,6 +325,45 @@ fn address_holds_the_instant(browser: &mut Browser, _: &Run) {
     browser.eval("new Promise((done) => setTimeout(done, 50))");
     let command = browser.eval("Number(document.querySelector('#story .command').dataset.at)");
     assert_eq!(Some(now(browser)), command.as_f64(), "times in the story are links");
+}
+
+const ANSWER: &str = "document.querySelector('.answer').textContent";
+
+fn click_shows_the_answer_of_why(browser: &mut Browser, run: &Run) {
+    let printed = Vec::from_iter(run.transcript.entries().iter().map(|entry| &*entry.text)).join("\n");
+    browser.wait_for("document.querySelector('.spot') !== null");
+    for title in ["traffic/web lost", "NotReady"] {
+        let middle = browser.eval(&format!(
+            "(() => {{ const spot = document.querySelector('.light .spot[title*=\"{title}\"]'); \
+             spot.scrollIntoView({{ block: 'center' }}); const box = spot.getBoundingClientRect(); \
+             return [box.x + box.width / 2, box.y + box.height / 2]; }})()"
+        ));
+        for step in ["mousePressed", "mouseReleased"] {
+            let event = json!({"type": step, "x": middle[0], "y": middle[1], "button": "left", "clickCount": 1});
+            browser.send("Input.dispatchMouseEvent", event);
+            browser.settle();
+        }
+        assert!(browser.text("document.querySelector('.spot[aria-pressed=true]').title").contains(title));
+        let answer = browser.text(ANSWER);
+        assert!(answer.contains("node/worker-1 down") && printed.contains(answer.trim_end()), "{answer}\n{printed}");
+    }
+
+    let all = browser
+        .text(&format!("[...document.querySelectorAll('.spot')].map((spot) => (spot.click(), {ANSWER})).join()"));
+    assert!(all.contains("<img src=x>"), "the text of a command stays text: {all}");
+}
+
+fn keyboard_selects_bars(browser: &mut Browser, _: &Run) {
+    browser.wait_for("document.querySelector('.spot') !== null");
+    let mut answers = vec![browser.text(ANSWER)];
+    for key in ["w", "ArrowRight", "ArrowDown"] {
+        browser.press(key);
+        let answer = browser.text(ANSWER);
+        assert!(answer.contains("COMPONENT") && !answers.contains(&answer), "{key}: {answer}");
+        answers.push(answer);
+    }
+    browser.press("Escape");
+    assert_eq!(browser.text(ANSWER), "");
 }
 
 fn controls_have_names(browser: &mut Browser, _: &Run) {

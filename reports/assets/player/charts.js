@@ -11,6 +11,7 @@ function between(points, value, from, to) {
 }
 
 function startChart(figure) {
+  startChains(figure, (packed) => inflated(bytesOf(packed)));
   const points = figure.dataset.axis.split(" ").filter(Boolean).map((point) => point.split(":").map(Number));
   if (points.length < 2) {
     return;

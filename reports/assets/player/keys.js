@@ -6,6 +6,7 @@ const KEYS = [
   ["←", "Previous step or event", () => stepBy(-1)],
   ["s", "Play step by step", toggleSteps],
   ["c", "To the cause of the event", goToCause],
+  ["w", "Why: select a bar of the chart, then move with the arrows", focusChains],
   ["t", "Ten seconds later (T: earlier)", () => goTo(clock.at + 10e6)],
   ["T", "", () => goTo(clock.at - 10e6)],
   ["m", "One minute later (M: earlier)", () => goTo(clock.at + 60e6)],

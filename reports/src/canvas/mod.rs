@@ -14,6 +14,7 @@ mod paint;
 mod pdf;
 mod pdf_fonts;
 mod png;
+mod regions;
 mod svg;
 
 pub(crate) use self::cards::measure_badge;
@@ -21,6 +22,7 @@ pub(crate) use self::gif::Gif;
 pub(crate) use self::glyphs::{Glyphs, XLINK};
 pub use self::pdf::{Layer, has_subject, pdf, pdf_pages};
 pub use self::png::png;
+pub(crate) use self::regions::{Region, RowSubject};
 pub(crate) use self::svg::mark_names;
 pub use self::svg::{description, svg};
 
@@ -51,6 +53,7 @@ pub struct Scene {
     pub(crate) shapes: Vec<(Shape, Class)>,
     pub(crate) texts: Vec<(Text, Class)>,
     pub(crate) hints: Vec<Hint>,
+    pub(crate) regions: Vec<Region>,
     /// That of what is added next.
     pub(crate) class: Class,
     /// What is added is cut off to the right of this. [px]
@@ -191,6 +194,7 @@ impl Scene {
             shapes: Vec::new(),
             texts: Vec::new(),
             hints: Vec::new(),
+            regions: Vec::new(),
             class: Class::default(),
             edge: f64::INFINITY,
             phrases: BTreeSet::new(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Period;
 use super::values::{self, Band, Mark, Point, Unit};
+use crate::canvas::RowSubject;
 use crate::meanings::{Hue, Tone};
 use crate::theme::Color;
 
@@ -98,6 +99,8 @@ pub(crate) struct Row {
     pub has_own_scale: bool,
     /// What the legend says of its ticks.
     pub tick_meaning: &'static str,
+    /// What the run viewer asks `why` about when a reader selects a part of the row.
+    pub subject: Option<RowSubject>,
 }
 
 /// From top to bottom, as a change passes through the cluster.
@@ -349,6 +352,7 @@ impl Row {
             is_stressed: false,
             has_own_scale: false,
             tick_meaning: "",
+            subject: None,
         }
     }
 
@@ -358,6 +362,10 @@ impl Row {
 
     pub fn plot(name: impl Into<String>, group: Group, plot: Plot) -> Row {
         Row::new(name.into(), group, Body::Plot(plot))
+    }
+
+    pub fn about(self, subject: RowSubject) -> Row {
+        Row { subject: Some(subject), ..self }
     }
 
     /// [rows]

@@ -17,7 +17,7 @@ pub(super) const LIVE: [(&str, &str); 3] = [
 ];
 
 /// In the order in which they use each other.
-const SCRIPTS: [&str; 17] = [
+const SCRIPTS: [&str; 18] = [
     include_str!("../../assets/player/dom.js"),
     include_str!("../../assets/player/data.js"),
     include_str!("../../assets/player/fonts.js"),
@@ -31,6 +31,7 @@ const SCRIPTS: [&str; 17] = [
     include_str!("../../assets/player/map.js"),
     include_str!("../../assets/player/tables.js"),
     include_str!("../../assets/player/control.js"),
+    include_str!("../../assets/player/chains.js"),
     include_str!("../../assets/player/charts.js"),
     include_str!("../../assets/player/search.js"),
     include_str!("../../assets/player/keys.js"),

@@ -6,12 +6,14 @@
 //! * [`live`] – the page of a running cluster, which reads its history from a server and adds buttons for faults.
 //! * `texts` – the texts of the history.
 //! * `story` – notes, commands and outputs as markup, readable without scripts.
+//! * `chains` – the answers of `why` for the bars of a chart.
 //! * `assets` – the page's scripts and styles, joined from the files in `assets/player`.
 //!
 //! The page of a finished run makes no request, and its Content-Security-Policy allows its own script only. Text of
 //! users is escaped here and set as text by the scripts, never as markup.
 
 mod assets;
+mod chains;
 pub mod history;
 mod known;
 pub mod live;
@@ -23,6 +25,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use self::assets::Of;
+#[doc(hidden)]
+pub use self::chains::Chains;
 use self::history::{History, Micros};
 pub use self::story::{Entry, EntryKind};
 use crate::markup::escaped;
@@ -54,6 +58,8 @@ pub struct Chart {
     pub dark: String,
     /// Instants and their positions, in between which the time axis is linear: (µs, px).
     pub axis: Vec<(Micros, f64)>,
+    #[doc(hidden)]
+    pub chains: Chains,
 }
 
 /// The page as HTML.
@@ -87,8 +93,9 @@ fn chart(chart: &Chart) -> String {
         svg => format!("<div class=\"drawing {theme}\">{}</div>\n", without_styles(svg)),
     };
     let drawings = svg("light", &chart.light) + &svg("dark", &chart.dark);
+    let chains = chart.chains.write_attribute();
     format!(
-        "<figure data-axis=\"{axis}\">\n<figcaption>{name}</figcaption>\n<div class=\"frame\" tabindex=\"0\" \
+        "<figure data-axis=\"{axis}\"{chains}>\n<figcaption>{name}</figcaption>\n<div class=\"frame\" tabindex=\"0\" \
          role=\"group\" aria-label=\"{name}\">\n{drawings}</div>\n</figure>\n"
     )
 }
@@ -111,7 +118,7 @@ mod tests {
     fn page(history: &History) -> String {
         let entry = Entry { at: 3_517_000, kind: EntryKind::Note, text: TRICK.into() };
         let svg = "<svg style=\"a:b\"><text style=\"c\" x=\"1\">a</text></svg>".to_owned();
-        let chart = Chart { name: "Timeline".into(), light: svg, dark: String::new(), axis: vec![(0, 186.0)] };
+        let chart = Chart { name: "Timeline".into(), light: svg, axis: vec![(0, 186.0)], ..Chart::default() };
         html(&Page {
             title: TRICK.into(),
             subtitle: "seed 1".into(),

@@ -79,7 +79,9 @@ impl<'l> Arrivals<'l> {
         let name = words::object(object, "");
         let traced = reached(self.log, object);
         let state = asked.map_or(traced.last().map(|last| last.state), |asked| asked.find_traced(object.kind));
-        let times = traced.iter().filter(|it| Some(it.state) == state);
+        // kubectl shows a node as NotReady also while its condition is Unknown.
+        let also = (state == Some(State::NotReady)).then_some(State::Unknown);
+        let times = traced.iter().filter(|it| [state, also].contains(&Some(it.state)));
         let mut times: Vec<Arrival> =
             times.map(|it| Arrival { state: it.state.as_str().to_owned(), place: Some(it.place) }).collect();
 

@@ -12,12 +12,13 @@ use protocol::client::Agent;
 use protocol::request::Verb;
 use protocol::trace::note::Change;
 
+use super::action::Action;
 use super::chain::chain;
 use super::log::{Act, Log, Place};
 use super::outcomes::{self, UNKNOWN};
 use super::owners::Owners;
 use super::states::{State, reached};
-use super::steps::{Action, Span, spans};
+use super::steps::{Span, spans};
 use super::{component, fold, text::instant, words};
 use crate::account::Account;
 use crate::duration::short;
@@ -76,7 +77,7 @@ impl Differences {
         let [one, two] = [0, 1].map(|side| Side::new(logs[side], names[side]));
         let rows = figures(logs[0]).into_iter().zip(figures(logs[1]));
         let rows = rows.map(|((name, a), (_, b))| Row { name, values: [a, b] }).collect();
-        if logs.into_iter().any(has_only_landmarks) {
+        if logs.into_iter().any(Log::has_only_landmarks) {
             return Differences { rows, lacks_trace: true, ..Differences::default() };
         }
         Differences {
@@ -350,18 +351,16 @@ fn extra(late: &Side<'_>, early: &Side<'_>, places: [Place; 2]) -> Option<String
 
 /// The kind of an action, without its values.
 fn sort(action: &Action) -> String {
+    if let Action::Awaits { awaited, .. } = action {
+        return awaited.as_str().to_owned();
+    }
     let text = format!("{action:?}");
     text.split([' ', '(', '{']).next().unwrap_or_default().to_owned()
 }
 
-/// Whether the trace has commands or faults, but none of their effects.
-fn has_only_landmarks(log: &Log<'_>) -> bool {
-    log.len() > 0 && log.objects().is_empty()
-}
-
 /// The figures of a trace.
 fn figures(log: &Log<'_>) -> Vec<(&'static str, String)> {
-    let known = |value| if has_only_landmarks(log) { UNKNOWN.to_owned() } else { value };
+    let known = |value| if log.has_only_landmarks() { UNKNOWN.to_owned() } else { value };
     counts(log).into_iter().map(|(name, value)| (name, known(value))).collect()
 }
 
@@ -399,7 +398,7 @@ fn counts(log: &Log<'_>) -> Vec<(&'static str, String)> {
         ("objects written", written.to_string()),
         ("scheduling attempts without a node", count(&|act| matches!(act, Act::Schedule(c) if c.node.is_none()))),
         ("changes of leadership", count(&|act| matches!(act, Act::Leading))),
-        ("processes ended", count(&|act| matches!(act, Act::Ended))),
+        ("processes ended", count(&|act| matches!(act, Act::Ended(_)))),
         ("nodes not ready at times", nodes_lost(log).to_string()),
     ]
 }

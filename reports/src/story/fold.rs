@@ -9,11 +9,13 @@ use std::collections::BTreeSet;
 use go::humanize::counted;
 use objects::Kind;
 use protocol::request::Verb;
+use protocol::trace::Awaited;
 use protocol::trace::note::ContainerStep;
 
+use super::action::Action;
 use super::chain::is_ready;
 use super::log::{Log, Place};
-use super::steps::{Action, Span, WAIT};
+use super::steps::{Span, WAIT};
 use super::{Arrow, MAX_STEPS, Step, step, words};
 use crate::duration::short;
 
@@ -240,7 +242,10 @@ fn with_repetitions_folded<'s>(spans: &'s [Span], parts: Vec<Part<'s>>) -> Vec<P
 /// All that a controller does between two of its regular checks, and the checks, as one step.
 fn with_checks_folded<'s>(spans: &'s [Span], parts: Vec<Part<'s>>) -> Vec<Part<'s>> {
     let waits = |part: &Part<'_>| {
-        let wait = part.spans.iter().find(|span| span.action == Action::Waits)?;
+        let wait = part
+            .spans
+            .iter()
+            .find(|span| matches!(span.action, Action::Waits | Action::Awaits { awaited: Awaited::Requeue, .. }))?;
         let times = if let Shown::Repeated(times) = part.shown { times } else { 1 };
         Some((wait.by, times))
     };
@@ -287,8 +292,8 @@ fn with_writes_joined<'s>(spans: &'s [Span], parts: Vec<Part<'s>>) -> Vec<Part<'
 }
 
 /// The first of the two neighbours that took the least time together and may be joined. The first and the last step
-/// stay, and so does the scheduler's word that it finds no node, which explains the wait after it, and a long wait for
-/// a limit.
+/// stay, and so does the scheduler's word that it finds no node, which explains the wait after it, and a long wait with
+/// a recorded reason.
 fn shortest_pair(parts: &[Part<'_>]) -> Option<usize> {
     let may_join = |place: &usize| {
         let one = &parts[*place];
@@ -299,7 +304,9 @@ fn shortest_pair(parts: &[Part<'_>]) -> Option<usize> {
     let finds_no_node = |part: &Part<'_>| matches!(part.spans[0].action, Action::Chooses { node: None, .. });
     let cost = |place: &usize| {
         let pair = &parts[*place..place + 2];
-        let is_held = pair.iter().any(|part| part.spans[0].action.is_limited() && part.took() >= WAIT);
+        let is_held = pair.iter().any(|part| {
+            matches!(part.spans[0].action, Action::WaitsFor(_) | Action::Awaits { .. }) && part.took() >= WAIT
+        });
         (is_held || pair.iter().any(finds_no_node), pair.iter().map(Part::took).sum::<i64>())
     };
     (1..parts.len().saturating_sub(2)).filter(may_join).min_by_key(cost)

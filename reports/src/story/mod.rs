@@ -5,31 +5,41 @@
 //!
 //! * `log` – the records, with random access; `states` – the states that an object reached, and finding it by name.
 //! * `arrivals` – when an object came into a state; `selection` – which of several objects was the last.
-//! * `limits` – the waits of requests for rate limits and seats.
 //! * `chain` – the causes of a record; `steps` – groups them into steps; `fold` – shortens long stories.
+//! * `action` – what a step does; `second_causes` – why a step came so late.
 //! * `rollout` – the steps of all pods of a workload together.
+//! * `troubles` – restarts, lost readiness and other troubles of a workload's pods.
+//! * `components` – finds a component by its name; `outages` – its outages; `bursts` – lost requests.
+//! * `spots` – the record behind each bar of a chart.
 //! * `scope` – the records about one object.
 //! * `differences` – where two runs part; `owners` – which object belongs to which.
-//! * `words` – sentences. `text`, `mermaid`, `waterfall` – the outputs.
+//! * `words`, `wait_words` – sentences. `text`, `mermaid`, `waterfall` – the outputs.
 
+mod action;
 mod arrivals;
+mod bursts;
 mod chain;
+mod components;
 mod differences;
 mod error;
 mod fold;
-mod limits;
 mod log;
 mod mermaid;
+mod outages;
 mod outcomes;
 mod owners;
 mod rollout;
 mod scope;
+mod second_causes;
 mod selection;
+mod spots;
 mod states;
 mod steps;
 #[cfg(test)]
 mod tests;
 mod text;
+mod troubles;
+mod wait_words;
 pub(crate) mod waterfall;
 mod words;
 
@@ -43,16 +53,21 @@ pub use outcomes::headlines;
 pub use scope::Scope;
 #[doc(hidden)]
 pub use selection::{Selection, explain_last};
+pub(crate) use spots::{Spot, list_spots};
 pub use states::State;
 pub use text::text;
 pub use waterfall::{png, scene, svg, titled_scene};
 
+use etcd::EtcdNote;
 use objects::Kind;
 use protocol::client::Agent;
 use serde::Serialize;
 
+use self::action::Action;
 use self::arrivals::{Arrival, Arrivals, Asked};
-use self::steps::{Action, Span, WAIT};
+use self::components::Component;
+use self::steps::{Span, WAIT};
+use self::troubles::Trouble;
 use crate::history::wanted::{WantedState, has_rollouts};
 use crate::timeline::SpanKind;
 
@@ -77,6 +92,26 @@ pub struct Story {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub note: String,
     pub steps: Vec<Step>,
+    /// The first line of a story that is not about the state of an object.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub headline: String,
+    /// The end of an outage or of a burst of lost requests, if the trace has it. [ns]
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ended: Option<i64>,
+    /// The stories of earlier bursts of lost requests.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub earlier: Vec<Story>,
+    /// The stories of second causes, such as the outage that has delayed a step.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub behind: Vec<Story>,
+    /// Lines below the table that say what else the reader can ask about.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub choices: Vec<String>,
 }
 
 /// What a component did.
@@ -97,7 +132,7 @@ pub struct Step {
     pub count: usize,
     /// Number of trace records.
     pub records: usize,
-    /// Whether the trace does not say that the step before it is the cause.
+    /// Always `false`: a story has only recorded causes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub inferred: bool,
     /// Place in a sequence diagram.
@@ -184,8 +219,78 @@ impl Story {
     /// The same with the hint as a value.
     #[doc(hidden)]
     pub fn find(log: &Log<'_>, question: &Question<'_>) -> Result<Story, NoStory> {
+        if let Some(story) = Story::find_beyond_objects(log, question)? {
+            return Ok(story);
+        }
         let object = states::find(log, question.object, question.namespace)?;
         tell(log, object, question)
+    }
+
+    /// The answer about a component, a stream of requests, or a node without its kind; `None` for any other name.
+    #[doc(hidden)]
+    pub fn find_beyond_objects(log: &Log<'_>, question: &Question<'_>) -> Result<Option<Story>, NoStory> {
+        let (kind, name) = question.object.split_once(['/', ' ']).unwrap_or((question.object, ""));
+        // A custom resource may be called Etcd or Traffic.
+        if states::list_of_kind(log, kind).next().is_some() {
+            return Ok(None);
+        }
+        if kind == "traffic" {
+            return bursts::explain(log, name, question).map(Some);
+        }
+        if let Some(component) = Component::find(log, question.object) {
+            return outages::explain(log, &component, question).map(Some);
+        }
+        let node = states::list_of_kind(log, "node").find(|node| *node.key.name == *question.object);
+        node.map(|node| tell(log, node, question)).transpose()
+    }
+
+    /// A story without steps.
+    fn new(object: &str, namespace: &str, state: &str) -> Story {
+        Story {
+            object: object.to_owned(),
+            namespace: namespace.to_owned(),
+            state: state.to_owned(),
+            at: 0,
+            took: 0,
+            note: String::new(),
+            steps: Vec::new(),
+            headline: String::new(),
+            ended: None,
+            earlier: Vec::new(),
+            behind: Vec::new(),
+            choices: Vec::new(),
+        }
+    }
+
+    /// The answer that a trouble did not occur, which only a full trace can give.
+    fn of_absence(log: &Log<'_>, subject: &str, trouble: &str) -> Result<Story, NoStory> {
+        if log.is_sparse() {
+            return Err(NoStory::new(format!(
+                "cannot tell whether {subject} had any {trouble}: the run has no full trace"
+            )));
+        }
+        Ok(Story { headline: format!("The trace records no {trouble} of {subject}"), ..Story::new(subject, "", "") })
+    }
+
+    /// Adds the steps that lead to a record. With `all`, every record is a step.
+    fn with_chain(mut self, log: &Log<'_>, end: log::Place, all: bool) -> Story {
+        let links = chain::chain(log, end, |_| false);
+        self.behind = second_causes::explain(log, &links, &self.namespace, all);
+        self.with_steps(log, &links, all)
+    }
+
+    fn with_steps(mut self, log: &Log<'_>, links: &[log::Place], all: bool) -> Story {
+        let end = links[links.len() - 1];
+        self.at = log.entry(end).at;
+        self.took = (self.at - log.entry(links[0]).at).max(0) as u64;
+        self.steps = match all {
+            true => singles(log, links),
+            false => fold::shortened(log, steps::spans(log, links), end, &self.namespace),
+        };
+        for step in &mut self.steps {
+            step.share = share(step.took, self.took);
+        }
+        self
     }
 
     /// How the first pod became ready from an instant on; with a scope, the first one in it. `since` is in nanoseconds
@@ -236,13 +341,30 @@ pub(crate) fn description(story: &Story) -> String {
 }
 
 fn tell(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<Story, NoStory> {
+    if let Some(trouble) = question.state.and_then(|state| Trouble::read(state, object.kind)) {
+        return trouble.explain(log, object, question);
+    }
+    // The cluster notices a lost node late, or never.
+    if object.kind == Kind::Node
+        && question.state.is_none()
+        && states::reached(log, object).is_empty()
+        && let Some(kubelet) = Component::find(log, &format!("kubelet/{}", object.key.name))
+        && let Ok(story) = outages::explain(log, &kubelet, question)
+        && !story.steps.is_empty()
+    {
+        return Ok(Story { note: format!("{} kept its state", words::object(object, "")), ..story });
+    }
+
     let asked = question.state.map(Asked::read).transpose()?;
     let arrivals = Arrivals::new(log);
     let state = asked.as_ref().map_or(Some(State::RolledOut), |asked| asked.find_traced(object.kind));
     if words::has_pods(object.kind) && matches!(state, Some(State::RolledOut | State::Progressing | State::Ready)) {
         let can_test = has_rollouts(object.kind.name()) && arrivals.knows_all_versions(object);
         let finishes = can_test.then(|| arrivals.list(object, &WantedState::RolledOut));
-        if let Some(story) = rollout::story(log, object, question, finishes.as_deref())? {
+        if let Some(mut story) = rollout::story(log, object, question, finishes.as_deref())? {
+            if asked.is_none() && question.nth.is_none() {
+                story.choices = troubles::list_later_troubles(log, object, &story);
+            }
             // `Available` also stands for a rollout, unless that is not what has led to the condition.
             let available = match &asked {
                 Some(asked) if asked.is_available() && can_test && question.nth.is_none() => {
@@ -261,33 +383,22 @@ fn tell(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<
 }
 
 fn of_state(log: &Log<'_>, object: &log::Object, arrival: Arrival, all: bool) -> Story {
-    let mut story = Story {
-        object: words::object(object, ""),
-        namespace: object.key.namespace.to_string(),
-        state: arrival.state,
-        at: 0,
-        took: 0,
-        note: String::new(),
-        steps: Vec::new(),
-    };
-    let Some(place) = arrival.place else { return story };
-
-    let links = chain::chain(log, place, |_| false);
-    story.at = log.entry(place).at;
-    story.took = (story.at - log.entry(links[0].place).at).max(0) as u64;
-    story.steps = match all {
-        true => singles(log, &links),
-        false => fold::shortened(log, steps::spans(log, &links), place, &story.namespace),
-    };
-    for step in &mut story.steps {
-        step.share = share(step.took, story.took);
+    let mut story = Story::new(&words::object(object, ""), &object.key.namespace, &arrival.state);
+    if arrival.state == State::Failed.as_str()
+        && let Some((at, why)) = &object.eviction
+    {
+        let why = why.split_once(". ").map_or(&**why, |(first, _)| first);
+        story.note = format!("Its kubelet reported an eviction at {}: {why}", text::instant(*at));
     }
-    story
+    match arrival.place {
+        Some(place) => story.with_chain(log, place, all),
+        None => story,
+    }
 }
 
 /// Every record of a chain as a step.
-fn singles(log: &Log<'_>, links: &[chain::Link]) -> Vec<Step> {
-    let mut before = links.first().map_or(0, |first| log.entry(first.place).at);
+fn singles(log: &Log<'_>, links: &[log::Place]) -> Vec<Step> {
+    let mut before = links.first().map_or(0, |first| log.entry(*first).at);
     let each = links.iter().map(|link| {
         let step = single(log, *link, before);
         before = step.at;
@@ -297,18 +408,18 @@ fn singles(log: &Log<'_>, links: &[chain::Link]) -> Vec<Step> {
 }
 
 /// A record as a step that began with its cause.
-fn single(log: &Log<'_>, link: chain::Link, before: i64) -> Step {
-    let entry = log.entry(link.place);
+fn single(log: &Log<'_>, link: log::Place, before: i64) -> Step {
+    let entry = log.entry(link);
     Step {
         at: entry.at,
         took: (entry.at - before).max(0) as u64,
         component: log.name(entry.by),
-        text: words::record(log, entry) + &words::describe_waits(log, link.place),
+        text: words::record(log, entry) + &words::describe_waits(log, link),
         etcd: 0,
         share: 0.0,
         count: 1,
         records: 1,
-        inferred: link.inferred,
+        inferred: false,
         arrow: Arrow::Own,
         kind: kind(log.actor(entry), false),
         parts: Vec::new(),
@@ -332,7 +443,7 @@ fn step(log: &Log<'_>, span: &Span, namespace: &str) -> Step {
         share: 0.0,
         count: 1,
         records: span.count,
-        inferred: span.inferred,
+        inferred: false,
         arrow: arrow(&span.action),
         kind: span_kind(span),
         parts: Vec::new(),
@@ -341,13 +452,19 @@ fn step(log: &Log<'_>, span: &Span, namespace: &str) -> Step {
 
 fn span_kind(span: &Span) -> SpanKind {
     match &span.action {
-        Action::Fault(_) | Action::FaultEnds(_) | Action::ProcessEnds | Action::FailsToPull { .. } => SpanKind::Outage,
+        Action::Fault(_) | Action::FaultEnds(_) | Action::ProcessEnds(_) | Action::FailsToPull { .. } => {
+            SpanKind::Outage
+        }
         Action::Pulls { .. } => SpanKind::Image,
-        Action::Mark(_) | Action::WaitsForMetrics | Action::Stabilizes | Action::Boots => SpanKind::Waiting,
-        Action::WaitsFor(_) | Action::WaitsBehind(_) | Action::WaitsToBind => SpanKind::Waiting,
+        Action::Member(EtcdNote::Stopped | EtcdNote::LeaderLost { .. } | EtcdNote::NoSpace) => SpanKind::Outage,
+        Action::Loses(_) | Action::IsRefused { .. } => SpanKind::Outage,
+        Action::Mark(_) | Action::Measures | Action::Stabilizes | Action::Awaits { .. } => SpanKind::Waiting,
+        Action::WaitsFor(_) | Action::WaitsBehind(_) | Action::WaitsToRestart | Action::Timer(_) => SpanKind::Waiting,
         action if action.is_back_off() => SpanKind::Waiting,
-        Action::IsDown => SpanKind::Outage,
-        action => kind(span.by, matches!(action, Action::Waits | Action::WaitsToLead)),
+        action => kind(
+            span.by,
+            matches!(action, Action::Waits | Action::WaitsToLead | Action::WaitsToList | Action::Precedes(_)),
+        ),
     }
 }
 
@@ -374,7 +491,6 @@ fn arrow(action: &Action) -> Arrow {
     match action {
         Action::Stores(_) => Arrow::Write,
         Action::Sends { .. } | Action::Command(_) | Action::Chooses { .. } | Action::Scales { .. } => Arrow::Request,
-        Action::WaitsToBind => Arrow::Request,
         _ => Arrow::Own,
     }
 }

@@ -10,14 +10,17 @@ use objects::Kind;
 use protocol::client::Agent;
 use protocol::trace::note::Change;
 
+use super::action::Action;
 use super::arrivals::Arrival;
 use super::chain::{chain, is_ready};
 use super::error::NoStory;
 use super::log::{Act, Log, Object, Place};
 use super::owners::{Owners, find_refusal, is_creation};
 use super::states::{is_deletion, list_lives};
-use super::steps::{Action, Span, WAIT, spans, spans_from};
-use super::{Part, Question, State, Step, Story, arrow, component, fold, share, singles, span_kind, words};
+use super::steps::{Span, WAIT, spans, spans_from};
+use super::{
+    Part, Question, State, Step, Story, arrow, component, fold, second_causes, share, singles, span_kind, words,
+};
 
 /// What happened to the pods of a rollout.
 #[derive(Default)]
@@ -97,33 +100,32 @@ fn of_rollout(
         _ => State::Progressing,
     };
     let critical = chain(log, last, |_| false);
-    let (start, at) = (log.entry(critical.first()?.place).at, log.entry(last).at);
+    let (start, at) = (log.entry(*critical.first()?).at, log.entry(last).at);
     let took = (at - start).max(0) as u64;
     let story = |steps| Story {
-        object: words::object(workload, ""),
-        namespace: workload.key.namespace.to_string(),
-        state: state.as_str().to_owned(),
         at,
         took,
         note: note(log, pods),
         steps,
+        behind: second_causes::explain(log, &critical, &workload.key.namespace, all),
+        ..Story::new(&words::object(workload, ""), &workload.key.namespace, state.as_str())
     };
     if all {
         let mut steps = singles(log, &critical);
         steps.iter_mut().for_each(|step| step.share = share(step.took, took));
         return Some(story(steps));
     }
-    let mut seen: BTreeSet<Place> = critical.iter().map(|link| link.place).collect();
+    let mut seen: BTreeSet<Place> = critical.iter().copied().collect();
     let namespace = &*workload.key.namespace;
     let mut lines = Lines { log, lines: Vec::new(), places: BTreeMap::new() };
     lines.add(fold::writes(spans(log, &critical)), true);
     for end in pods.steps.iter().chain(&pods.removed).filter(|end| **end != last) {
         let links = chain(log, *end, |place| seen.contains(&place));
-        let Some(first) = links.first().filter(|first| first.place != *end) else { continue };
+        let Some(&first) = links.first().filter(|first| **first != *end) else { continue };
         // What a write that was shown already led to is new, the write is not.
-        let shown = matches!(log.entry(first.place).act, Act::Committed(_)) && seen.contains(&first.place);
-        let start = log.entry(first.place).at;
-        seen.extend(links.iter().map(|link| link.place));
+        let shown = matches!(log.entry(first).act, Act::Committed(_)) && seen.contains(&first);
+        let start = log.entry(first).at;
+        seen.extend(links.iter().copied());
         let mut spans = fold::writes(spans_from(log, &links[usize::from(shown)..], start));
         if spans.first().is_some_and(|span| matches!(span.action, Action::Stores(_))) {
             spans.remove(0);
@@ -289,7 +291,7 @@ impl Line {
             share: share(self.critical, whole),
             count: self.objects.len().max(1),
             records: self.records,
-            inferred: self.span.inferred,
+            inferred: false,
             arrow: arrow(&self.span.action),
             kind: span_kind(&self.span),
             parts: self.parts,

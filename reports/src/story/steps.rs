@@ -2,20 +2,19 @@
 //! server, and what a component does before it sends that request is one step of the component.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
+use etcd::EtcdNote;
 use protocol::client::Agent;
-use protocol::request::{Subresource, Verb};
-use protocol::trace::note::{Change, ContainerNote, ContainerStep, PodStep};
+use protocol::request::Verb;
+use protocol::trace::note::{ContainerNote, ContainerStep, PodStep, TrafficStep};
+use protocol::trace::{Awaited, Wait};
 
-use super::chain::Link;
-use super::limits::Limit;
-use super::log::{Act, Log, Place};
+use super::action::Action;
+use super::chain::chain;
+use super::log::{Act, Limit, Log, Place};
 
 /// Waits of a component before it acts by its clock are steps of their own from this length on. [ns]
 pub(super) const WAIT: i64 = 500_000_000;
-/// The longest time from the end of a pod's sync to a requested next one: a relist, and its own duration. [ns]
-const RELIST: i64 = 1_500_000_000;
 /// Shorter waits for a limit are no steps of their own. [ns]
 const MIN_LIMITED: i64 = 5_000_000;
 
@@ -35,172 +34,55 @@ pub(super) struct Span {
     pub records: (Place, Place),
     /// Number of records.
     pub count: usize,
-    /// Whether the cause before it is inferred.
-    pub inferred: bool,
-}
-
-/// What a component does in a step.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) enum Action {
-    Command(Arc<str>),
-    Fault(Arc<str>),
-    FaultEnds(Arc<str>),
-    Mark(Arc<str>),
-    /// The cluster autoscaler asks for a machine, at its next scan.
-    OrdersNode,
-    /// That machine starts.
-    Boots,
-    /// A pod autoscaler has yet to see a change of the load.
-    WaitsForMetrics,
-    /// A pod autoscaler keeps the number of replicas that its metrics asked for earlier.
-    Stabilizes,
-    ProcessEnds,
-    ProcessStarts,
-    Leads,
-    /// It waits for a time to pass.
-    Waits,
-    /// The scheduler has chosen a node, and cannot bind the pod yet.
-    WaitsToBind,
-    /// Its requests are held back.
-    WaitsFor(Limit),
-    /// The object stays in its queue while its requests about others are held back.
-    WaitsBehind(Limit),
-    /// It waits until it is the leader.
-    WaitsToLead,
-    /// Its process does not run.
-    IsDown,
-    /// It handles the object without a write that matters here.
-    Reconciles,
-    /// It sends a write; `before` is the number of writes that it made first.
-    Sends {
-        verb: Verb,
-        subresource: Subresource,
-        before: u32,
-    },
-    /// The API server stores a write.
-    Stores(Change),
-    Chooses {
-        node: Option<Arc<str>>,
-        fitting: u32,
-        nodes: u32,
-    },
-    Scales {
-        from: i32,
-        to: i32,
-        measured: Arc<str>,
-    },
-    /// Admission, sandbox and network of a pod.
-    Prepares,
-    Pulls {
-        image: Arc<str>,
-        /// Whether it waited for the pull of another pod.
-        is_queued: bool,
-    },
-    WaitsToPull {
-        image: Arc<str>,
-    },
-    /// The time up to this step in the life of a container.
-    Until(Box<ContainerNote>),
-    /// A container runs on after its stop signal.
-    ShutsDown {
-        container: Arc<str>,
-    },
-    FailsToPull {
-        image: Arc<str>,
-    },
-    Starts {
-        container: Arc<str>,
-    },
-    BecomesReady {
-        container: Arc<str>,
-    },
-    Runs {
-        container: Arc<str>,
-    },
-    /// A kubelet ends the pod's sync that was under way, before it acts on something new.
-    FinishesSync,
-    Stops,
-    /// A kubelet finds that a pod's containers have exited by themselves.
-    StopsSandbox,
-    /// Anything else: the record's type.
-    Other(&'static str),
-}
-
-impl Action {
-    /// The container that it is about.
-    pub fn container(&self) -> Option<&str> {
-        match self {
-            Action::Until(note) => Some(&note.container),
-            Action::Starts { container }
-            | Action::BecomesReady { container }
-            | Action::Runs { container }
-            | Action::ShutsDown { container } => Some(container),
-            _ => None,
-        }
-    }
-
-    /// Equal for steps that may be shown as repetitions of one.
-    pub fn repetition_key(&self) -> String {
-        let detail = match self {
-            Action::Until(note) => format!("{} {}", note.step.as_str(), &*note.detail),
-            Action::Pulls { image, .. } | Action::FailsToPull { image } | Action::WaitsToPull { image } => {
-                image.to_string()
-            }
-            Action::Sends { verb, subresource, .. } => format!("{verb:?} {subresource:?}"),
-            Action::WaitsFor(limit) | Action::WaitsBehind(limit) => format!("{limit:?}"),
-            Action::Chooses { node, .. } => node.is_some().to_string(),
-            Action::Scales { from, to, .. } => format!("{from} {to}"),
-            _ => String::new(),
-        };
-        format!("{:?} {:?} {detail}", std::mem::discriminant(self), self.container())
-    }
-
-    pub fn is_limited(&self) -> bool {
-        matches!(self, Action::WaitsFor(_))
-    }
-
-    fn is_exit(&self) -> bool {
-        matches!(self, Action::Runs { .. }) || matches!(self, Action::Until(it) if it.step == ContainerStep::Exited)
-    }
-
-    pub fn is_back_off(&self) -> bool {
-        matches!(self, Action::WaitsToPull { .. })
-            || matches!(self, Action::Until(it) if it.step == ContainerStep::Restarting)
-    }
 }
 
 /// The steps of a chain, in order. Each begins when the one before it ends.
-pub(super) fn spans(log: &Log<'_>, links: &[Link]) -> Vec<Span> {
+pub(super) fn spans(log: &Log<'_>, links: &[Place]) -> Vec<Span> {
     let Some(first) = links.first() else { return Vec::new() };
-    spans_from(log, links, log.entry(first.place).at)
+    spans_from(log, links, log.entry(*first).at)
 }
 
 /// The steps of a part of a chain, whose first one begins at `start`. [ns]
-pub(super) fn spans_from(log: &Log<'_>, links: &[Link], start: i64) -> Vec<Span> {
+pub(super) fn spans_from(log: &Log<'_>, links: &[Place], start: i64) -> Vec<Span> {
     let mut grouping = Grouping { log, links, spans: Vec::new(), end: start, from: 0 };
+    if let Some(first) = links.first().map(|first| log.entry(*first))
+        && let Some(timer) = first.origin.filter(|origin| origin.is_timer())
+    {
+        grouping.add_period(log.actor(first), Action::Timer(timer), 0, start);
+    }
     let mut next = 0;
     while next < links.len() {
         next = grouping.task(next);
     }
-    // A machine that loses power takes its processes with it; that is one step.
-    let with = |spans: &[Span], place: usize| {
-        let before = place.checked_sub(1).map(|before| &spans[before]);
-        spans[place].action == Action::ProcessEnds
-            && before.is_some_and(|before| matches!(before.action, Action::Fault(_)) && before.end == spans[place].end)
-    };
-    let kept: Vec<bool> = (0..grouping.spans.len()).map(|place| !with(&grouping.spans, place)).collect();
-    grouping.spans.into_iter().zip(kept).filter(|(_, kept)| *kept).map(|(span, _)| span).collect()
+    let mut spans: Vec<Span> = Vec::new();
+    for span in grouping.spans {
+        let is_last = links.last() == Some(&span.records.1);
+        match spans.last_mut() {
+            Some(before) if is_part_of(&span, before, is_last) => {
+                before.end = span.end;
+                before.count += span.count;
+            }
+            _ => spans.push(span),
+        }
+    }
+    spans
 }
 
-/// Whether the waits of a component have nothing to do with how busy it is.
-fn acts_by_clock(by: Agent) -> bool {
-    use Agent::{CronJobController, HorizontalPodAutoscaler, Kubelet, NodeController, TaintEvictionController};
-    matches!(by, CronJobController | HorizontalPodAutoscaler | Kubelet(_) | NodeController | TaintEvictionController)
+/// Whether a step adds nothing to the one before it.
+fn is_part_of(span: &Span, before: &Span, is_last: bool) -> bool {
+    let is_end = |span: &Span| matches!(span.action, Action::ProcessEnds(_) | Action::Member(EtcdNote::Stopped));
+    match before.action {
+        Action::Awaits { awaited: Awaited::VolumeBinding, .. } => span.action == before.action,
+        _ if !is_end(span) || span.end > before.end => false,
+        Action::Fault(_) => !is_last,
+        // The end of a member of etcd has two records.
+        _ => is_end(before) && before.by == span.by,
+    }
 }
 
 struct Grouping<'a> {
     log: &'a Log<'a>,
-    links: &'a [Link],
+    links: &'a [Place],
     spans: Vec<Span>,
     /// End of the last step. [ns]
     end: i64,
@@ -210,22 +92,82 @@ struct Grouping<'a> {
 
 impl Grouping<'_> {
     fn act(&self, link: usize) -> Option<&Act> {
-        self.links.get(link).map(|link| &self.log.entry(link.place).act)
+        self.links.get(link).map(|link| &self.log.entry(*link).act)
     }
 
     fn at(&self, link: usize) -> i64 {
-        self.log.entry(self.links[link].place).at
+        self.log.entry(self.links[link]).at
+    }
+
+    /// Whether a link is the work of another component than the link before it, apart from a write within etcd.
+    fn changes_actor(&self, link: usize) -> bool {
+        let before = self.log.entry(self.links[link - 1]);
+        !matches!(before.act, Act::Etcd(_)) && self.log.actor(before) != self.log.entry(self.links[link]).by
     }
 
     /// Adds a step up to this link.
     fn add(&mut self, by: Agent, action: Action, last: usize) {
-        let records = (self.links[self.from].place, self.links[last].place);
+        let records = (self.links[self.from], self.links[last]);
         let end = self.at(last).max(self.end);
         let object = self.log.entry(records.1).object;
-        let (count, inferred) = (last + 1 - self.from, self.links[self.from].inferred);
-        let span = Span { start: self.end, end, by, action, object, etcd: 0, records, count, inferred };
+        let count = last + 1 - self.from;
+        let span = Span { start: self.end, end, by, action, object, etcd: 0, records, count };
         self.push_with_waits(span, self.sum_waits(last));
         (self.end, self.from) = (end, last + 1);
+    }
+
+    /// Adds a step without records of its own, about the object of a link. [ns]
+    fn add_period(&mut self, by: Agent, action: Action, link: usize, end: i64) {
+        let place = self.links[link];
+        let object = self.log.entry(place).object;
+        let end = end.max(self.end);
+        self.spans.push(Span { start: self.end, end, by, action, object, etcd: 0, records: (place, place), count: 0 });
+        self.end = end;
+    }
+
+    /// Adds the step of a wait that has a record, after the step that leads to the wait.
+    fn add_wait(&mut self, wait: Wait, link: usize, said: Option<Action>) {
+        let by = self.log.entry(self.links[link]).by;
+        let length = wait.length.as_nanos() as i64;
+        let (start, rest) = match wait.awaited.is_recorded_at_end() {
+            true if length == 0 => (self.at(link.saturating_sub(1)), 0),
+            true => (self.at(link) - length, 0),
+            false => (self.at(link), length),
+        };
+
+        if self.from < link && (said.is_some() || self.changes_actor(link) || self.at(link - 1) - self.end >= WAIT) {
+            self.add_pending(said, link - 1);
+        }
+        if start - self.end >= WAIT {
+            self.add_period(by, Action::Precedes(wait.awaited), link, start);
+        }
+        let code = self.find_error(link).map(|(_, code)| code);
+        self.add(by, Action::Awaits { awaited: wait.awaited, code }, link);
+        self.prolong(link, rest);
+    }
+
+    /// Lets the last step go on after its record, but not beyond the next link. [ns]
+    fn prolong(&mut self, link: usize, length: i64) {
+        let next = self.at((link + 1).min(self.links.len() - 1));
+        let extra = (self.at(link).saturating_add(length).min(next) - self.end).max(0);
+        self.end += extra;
+        // The waits for limits that were taken out of the step follow it.
+        for span in self.spans.iter_mut().rev() {
+            span.end += extra;
+            if !span.action.is_limited() {
+                break;
+            }
+            span.start += extra;
+        }
+    }
+
+    /// The error of the last reply that is in no step yet, up to this link.
+    fn find_error(&self, last: usize) -> Option<(Verb, u16)> {
+        let mut acts = (self.from..=last).filter_map(|link| self.act(link));
+        match acts.rfind(|act| matches!(act, Act::Reply { .. }))? {
+            Act::Reply { verb, code: code @ 400.. } => Some((*verb, *code)),
+            _ => None,
+        }
     }
 
     /// How long the requests of the step up to this link have waited, by limit and client. [ns]
@@ -233,7 +175,7 @@ impl Grouping<'_> {
         let mut waits = BTreeMap::new();
         for link in self.from..=last {
             if let Some((request, limit, wait)) = self.find_wait(link) {
-                let since = if link > self.from { self.at(link - 1) } else { self.end };
+                let since = if link > self.from { self.at(link - 1).max(self.end) } else { self.end };
                 let client = self.log.actor(self.log.entry(request));
                 *waits.entry((limit, client)).or_insert(0) += wait.min(self.at(link) - since);
             }
@@ -244,23 +186,12 @@ impl Grouping<'_> {
 
     /// The request that waits just before a link, for what, and how long. [ns]
     fn find_wait(&self, link: usize) -> Option<(Place, Limit, i64)> {
-        let place = self.links[link].place;
+        let place = self.links[link];
         if let Some((limit, wait)) = self.log.throttled.get(&place) {
             return Some((place, *limit, *wait));
         }
-        let before = link.checked_sub(1)?;
-        match (self.act(before)?, self.act(link)?) {
-            // A request that found no seat is sent again later. An eviction also gets 429 from a disruption budget.
-            (Act::Reply { code: 429, .. }, Act::Request { subresource, .. })
-                if *subresource != Subresource::Eviction =>
-            {
-                Some((place, Limit::Seats, self.at(link) - self.at(before)))
-            }
-            _ => {
-                let request = self.links[before].place;
-                Some((request, Limit::Seats, *self.log.queued.get(&request)?))
-            }
-        }
+        let request = self.links[link.checked_sub(1)?];
+        Some((request, Limit::Seats, *self.log.queued.get(&request)?))
     }
 
     /// Takes the waits out of a step. They come before a write, and after the command or decision that leads to it.
@@ -271,16 +202,7 @@ impl Grouping<'_> {
         let mut start = if is_write { span.start } else { span.end - total };
         for ((limit, by), wait) in waits {
             let action = Action::WaitsFor(limit);
-            self.spans.push(Span {
-                start,
-                end: start + wait,
-                by,
-                action,
-                object: None,
-                count: 0,
-                inferred: false,
-                ..span
-            });
+            self.spans.push(Span { start, end: start + wait, by, action, object: None, count: 0, ..span });
             start += wait;
         }
 
@@ -296,12 +218,8 @@ impl Grouping<'_> {
     /// Handles what one component does from this link on, up to the write that others are notified of. Returns the
     /// next link.
     fn task(&mut self, first: usize) -> usize {
-        let by = self.log.actor(self.log.entry(self.links[first].place));
-        if matches!(by, Agent::Traffic(_)) {
-            self.add(by, Action::Other("sends requests"), first);
-            return first + 1;
-        }
-        if self.log.orders.contains_key(&self.links[first].place) {
+        let by = self.log.actor(self.log.entry(self.links[first]));
+        if self.log.orders.contains_key(&self.links[first]) {
             self.add(by, Action::OrdersNode, first);
             return first + 1;
         }
@@ -309,28 +227,47 @@ impl Grouping<'_> {
         // After load the time passes in the pod, and its kubelet waits for nothing of its own.
         let follows_load = self.spans.last().is_some_and(|span| matches!(span.by, Agent::Traffic(_)));
         let begins = match self.act(first) {
-            Some(Act::Pod { .. }) => !follows_load,
+            Some(Act::Pod { step: PodStep::Seen | PodStep::Killing, .. }) => !follows_load,
             act => matches!(act, Some(Act::Reconcile)),
         };
         if begins && self.at(first) - self.end >= WAIT {
-            self.add(by, self.wait(by, first), first);
+            self.add_period(by, self.explain_delay(first), first, self.at(first));
+        }
+        if self.at(first) > self.end && matches!(self.act(first), Some(Act::Scaling(_))) {
+            self.add_period(by, Action::Measures, first, self.at(first));
         }
         let (mut link, mut writes, mut said) = (first, 0, None);
         while link < self.links.len() {
             match self.act(link) {
+                Some(&Act::Wait(wait)) if !self.is_pull_queue(link) => {
+                    self.add_wait(wait, link, said);
+                    return link + 1;
+                }
+                Some(Act::Scaling(_)) if matches!(self.act(link + 1), Some(Act::Scaling(_))) => {
+                    self.add(by, Action::Stabilizes, link);
+                    self.prolong(link, i64::MAX);
+                    return link + 1;
+                }
+                Some(&Act::Restarting(after)) if after > 0 => {
+                    self.add(by, Action::WaitsToRestart, link);
+                    self.prolong(link, after);
+                    return link + 1;
+                }
+                Some(Act::Request { verb: Verb::Watch, .. })
+                    if matches!(self.act(link + 1), Some(Act::Reply { code: ..400, .. })) =>
+                {
+                    self.add(self.log.actor(self.log.entry(self.links[link])), Action::Watches, link + 1);
+                    return link + 2;
+                }
                 // The same controller takes the object up again later.
                 Some(Act::Reconcile) if link > first && self.from < link => {
-                    self.add(by, said.unwrap_or(Action::Reconciles), link - 1);
+                    self.add_pending(said, link - 1);
                     return link;
                 }
                 Some(Act::Request { verb, .. }) if matches!(self.act(link + 1), Some(Act::Reply { .. })) => {
-                    let is_rejected = matches!(self.act(link + 1), Some(Act::Reply { code: 429, .. }));
+                    let is_rejected = matches!(self.act(link + 1), Some(Act::Reply { code: 400.., .. }));
                     writes += u32::from(verb.mutating() && !is_rejected);
                     link += 2;
-                }
-                Some(Act::Request { .. }) if self.is_late_binding(link) => {
-                    self.add(by, said.unwrap_or(Action::Reconciles), link - 1);
-                    return self.write(by, Action::WaitsToBind, link);
                 }
                 Some(Act::Request { verb, subresource, .. }) => {
                     let sends = Action::Sends { verb: *verb, subresource: *subresource, before: writes };
@@ -339,7 +276,10 @@ impl Grouping<'_> {
                 Some(Act::Committed(_)) => return self.store(link),
                 _ => {
                     if let Some(action) = self.alone(link) {
-                        self.add(by, action, link);
+                        if self.from < link && (said.is_some() || self.changes_actor(link)) {
+                            self.add_pending(said.take(), link - 1);
+                        }
+                        self.add(self.log.entry(self.links[link]).by, action, link);
                         writes = 0;
                         // What happens to processes concerns others, too.
                         if !matches!(self.act(link), Some(Act::Pod { .. } | Act::Container(_))) {
@@ -351,39 +291,38 @@ impl Grouping<'_> {
                 }
             }
         }
-        self.rest(by, said);
+        if self.from < link {
+            self.add_pending(said, link - 1);
+        }
         link
     }
 
-    /// Whether a link is a binding that is sent long after the choice of the node, and not because of a rate limit.
-    fn is_late_binding(&self, link: usize) -> bool {
-        let throttled = self.log.throttled.get(&self.links[link].place).map_or(0, |(_, wait)| *wait);
-        link > self.from
-            && matches!(self.act(link), Some(Act::Request { subresource: Subresource::Binding, .. }))
-            && matches!(self.act(link - 1), Some(Act::Schedule(_)))
-            && self.at(link) - self.at(link - 1) - throttled >= WAIT
-    }
-
-    /// Why a component does nothing until this link.
-    fn wait(&self, by: Agent, link: usize) -> Action {
-        let (log, place) = (self.log, self.links[link].place);
-        let before = log.landmarks.partition_point(|landmark| *landmark < place);
-        let during = log.landmarks[..before].iter().rev().map(|landmark| log.entry(*landmark));
-        let mut during = during.take_while(|entry| entry.at >= self.end).filter(|entry| entry.by == by);
-        match during.next().map(|entry| &entry.act) {
-            Some(Act::Leading) => Action::WaitsToLead,
-            Some(Act::Started) => Action::IsDown,
-            _ if by == Agent::HorizontalPodAutoscaler && self.links[link].inferred => Action::WaitsForMetrics,
-            _ if self.follows_stabilized_check(link) => Action::Stabilizes,
-            _ if self.follows_sync(link) => Action::FinishesSync,
-            _ if acts_by_clock(by) => Action::Waits,
-            _ => log.backlogs.find_limit(by, self.end, self.at(link)).map_or(Action::Waits, Action::WaitsBehind),
+    /// Why a component does nothing until this link, according to the link's second cause.
+    fn explain_delay(&self, link: usize) -> Action {
+        let Some(&second) = self.log.behind.get(&self.links[link]) else { return Action::Waits };
+        match self.log.entry(second).act {
+            Act::Leading => Action::WaitsToLead,
+            Act::Wait(wait) => Action::Awaits { awaited: wait.awaited, code: None },
+            Act::Reply { .. } => Action::WaitsToList,
+            Act::Reconciled => Action::WaitsBehind(self.find_main_limit(second)),
+            _ => Action::Waits,
         }
     }
 
-    fn follows_stabilized_check(&self, link: usize) -> bool {
-        let task = link.checked_sub(1).map(|before| self.log.entry(self.links[before].place).task as Place);
-        task.is_some_and(|task| self.log.stabilized.contains(&task))
+    /// The rate limit for which the reconcile that ends with a record has waited for most of its time.
+    fn find_main_limit(&self, end: Place) -> Option<Limit> {
+        let log = self.log;
+        let task = log.entry(end).task as Place;
+        let records = chain(log, end, |place| place <= task);
+        let mut waits = records.iter().filter_map(|place| log.throttled.get(place));
+        let waited: i64 = waits.clone().map(|(_, wait)| wait).sum();
+        let (limit, _) = waits.next()?;
+        (2 * waited > log.entry(end).at - log.entry(task).at).then_some(*limit)
+    }
+
+    /// The wait for another pod's pull is a part of the step that pulls.
+    fn is_pull_queue(&self, link: usize) -> bool {
+        matches!(self.act(link), Some(Act::Wait(wait)) if wait.awaited == Awaited::PullQueue)
     }
 
     /// Whether the next link makes another container ready in the same instant, so that this one was not waited for.
@@ -392,33 +331,15 @@ impl Grouping<'_> {
             && self.at(link + 1) == self.at(link)
     }
 
-    /// Whether a kubelet has worked on the pod of this link until a relist before it, and so was not down.
-    fn follows_sync(&self, link: usize) -> bool {
-        let place = self.links[link].place;
-        let own = self.log.entry(place);
-        let earlier = (0..place).rev().map(|place| self.log.entry(place));
-        let mut recent = earlier.take_while(|entry| own.at - entry.at <= RELIST);
-        matches!(own.by, Agent::Kubelet(_))
-            && recent.any(|entry| {
-                entry.by == own.by
-                    && entry.object == own.object
-                    && matches!(entry.act, Act::Pod { .. } | Act::Container(_))
-            })
-    }
-
-    /// Records that end without a write, at the end of a chain.
-    fn rest(&mut self, by: Agent, said: Option<Action>) {
-        let last = self.links.len() - 1;
-        if self.from <= last {
-            let action = said.unwrap_or(match self.act(last) {
-                Some(Act::Other(what) | Act::Etcd(what)) => Action::Other(what),
-                Some(Act::Request { verb, subresource, .. }) => {
-                    Action::Sends { verb: *verb, subresource: *subresource, before: 0 }
-                }
-                _ => Action::Reconciles,
-            });
-            self.add(by, action, last);
-        }
+    /// Adds the records up to this link, which end without a write, as one step.
+    fn add_pending(&mut self, said: Option<Action>, last: usize) {
+        let action = said.unwrap_or(match self.act(last) {
+            _ if let Some((verb, code)) = self.find_error(last) => Action::IsRefused { verb, code },
+            Some(Act::Etcd(what)) => Action::Other(what),
+            Some(Act::Pod { .. } | Act::Container(_)) => Action::Begins,
+            _ => Action::Reconciles,
+        });
+        self.add(self.log.actor(self.log.entry(self.links[last])), action, last);
     }
 
     /// The step that a record is by itself.
@@ -426,13 +347,16 @@ impl Grouping<'_> {
         let last = self.spans.last().map(|span| &span.action);
         let took_time = self.at(link) > self.end;
         Some(match self.act(link)? {
-            Act::Mark(text) => Action::Mark(text.clone()),
+            Act::Mark(text) | Act::Input(text) => Action::Mark(text.clone()),
             Act::Container(note) => self.container_step(note, link)?,
-            Act::Started if last == Some(&Action::OrdersNode) => Action::Boots,
+            Act::Traffic(passing) if passing.step == TrafficStep::Loses => Action::Loses(passing.clone()),
+            Act::Traffic(_) => Action::Other("sends requests"),
+            Act::Rules => Action::Other("writes the rules of its node"),
+            Act::Member(note) => Action::Member(*note),
             Act::FaultBegan(fault) => Action::Fault(fault.clone()),
             Act::FaultEnded(fault) => Action::FaultEnds(fault.clone()),
             Act::Started => Action::ProcessStarts,
-            Act::Ended => Action::ProcessEnds,
+            Act::Ended(how) => Action::ProcessEnds(*how),
             Act::Leading => Action::Leads,
             Act::Pod { step, detail } => match step {
                 PodStep::SandboxReady => Action::Prepares,
@@ -440,7 +364,8 @@ impl Grouping<'_> {
                     Action::WaitsToPull { image: detail.clone() }
                 }
                 PodStep::Pulled => {
-                    let is_queued = self.log.queued_pulls.contains_key(&self.links[link].place);
+                    let is_queued = (self.from..link).any(|before| self.is_pull_queue(before))
+                        || self.log.queued_pulls.contains_key(&self.links[link]);
                     Action::Pulls { image: detail.clone(), is_queued }
                 }
                 PodStep::PullFailed => Action::FailsToPull { image: detail.clone() },
@@ -523,9 +448,9 @@ impl Grouping<'_> {
         let etcd = etcd.map_or(0, |first| (self.at(last) - self.at(first)).max(0) as u64);
         // The request names no object that the API server has yet to name.
         if let Some(sent) = self.spans.last_mut().filter(|sent| matches!(sent.action, Action::Sends { .. })) {
-            sent.object = self.log.entry(self.links[last].place).object;
+            sent.object = self.log.entry(self.links[last]).object;
         }
-        self.add(self.log.entry(self.links[last].place).by, Action::Stores(change), last);
+        self.add(self.log.entry(self.links[last]).by, Action::Stores(change), last);
         if let Some(span) = self.spans.last_mut() {
             span.etcd = etcd;
         }

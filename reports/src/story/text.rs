@@ -12,7 +12,8 @@ const MARKED: f64 = 10.0;
 
 /// The story with a heading, and a line for each step.
 pub fn text(story: &Story) -> String {
-    let mut out = format!("{}\n", heading(story));
+    let mut out: String = story.earlier.iter().map(|earlier| text(earlier) + "\n").collect();
+    out += &format!("{}\n", heading(story));
     if !story.note.is_empty() {
         out += &format!("{}\n", story.note);
     }
@@ -34,24 +35,32 @@ pub fn text(story: &Story) -> String {
     }
     out += "\n";
     out += &table.to_string();
-    if story.steps.iter().any(|step| step.inferred) {
-        out += "\n* The trace names no cause for this step; the one above is the likely one.\n";
+    for second in &story.behind {
+        out += &format!("\n{}", text(second));
+    }
+    if !story.choices.is_empty() {
+        out += &format!("\n{}\n", story.choices.join("\n"));
     }
     out
 }
 
 /// `Pod web-0 was Ready at 3.508s, 2.428s after the command`.
 pub(super) fn heading(story: &Story) -> String {
+    if !story.headline.is_empty() {
+        return story.headline.clone();
+    }
     let space = match story.namespace.as_str() {
         "" | "default" => String::new(),
         other => format!(" in namespace {other}"),
     };
     let state = if story.state == State::RolledOut.as_str() { "rolled out" } else { &story.state };
-    let first = match story.steps.first().map(|step| step.kind) {
+    // In a rollout, the steps of other pods can be earlier than the critical path.
+    let root = story.steps.iter().find(|step| step.at == story.at - story.took as i64);
+    let first = match root.map(|step| step.kind) {
         Some(SpanKind::Command) => "command",
         Some(SpanKind::Outage) => "fault",
-        Some(_) => "first step",
-        None => return format!("{}{space} was already {state} when the script started", story.object),
+        _ if !story.steps.is_empty() => "first step",
+        _ => return format!("{}{space} was already {state} when the script started", story.object),
     };
     let (at, took) = (instant(story.at), short(story.took));
     format!("{}{space} was {state} at {at}, {took} after the {first}", story.object)
@@ -62,9 +71,6 @@ pub(super) fn words(step: &Step) -> String {
     let mut text = cut(&step.text, WIDEST);
     if step.etcd >= MILLISECOND / 10 {
         text += &format!(" (etcd {})", short(step.etcd));
-    }
-    if step.inferred {
-        text += " *";
     }
     text
 }

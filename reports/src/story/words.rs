@@ -1,20 +1,22 @@
 //! Steps in the words that an engineer uses.
 
+use etcd::EtcdNote;
 use go::humanize::counted;
 use objects::Kind;
 use protocol::client::Agent;
+use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
-use protocol::trace::note::{Change, ContainerNote, ContainerStep};
-use references::Field;
-use serde_json::Value;
+use protocol::trace::note::{Change, ContainerNote, ContainerStep, Passing, PodStep};
+use protocol::trace::{Awaited, What};
+use trace_file::jsonl::what_name;
 
-use super::limits::Limit;
-use super::log::{Act, Entry, Log, Object, Place};
+use super::action::Action;
+use super::log::{Act, Entry, Limit, Log, Object, Place};
 use super::states::{State, reached};
-use super::steps::{Action, Span, WAIT};
+use super::steps::{Span, WAIT};
+use super::wait_words::{describe_time_before, describe_timer, describe_wait};
 use crate::account::Target;
-use crate::duration::{SECOND, short};
-use crate::history::wanted::find_condition;
+use crate::duration::short;
 
 /// An object as in `Pod web-0`, with its namespace if that is another one than `namespace`.
 pub(super) fn object(object: &Object, namespace: &str) -> String {
@@ -38,6 +40,9 @@ pub(super) fn plural(kind: &str) -> String {
 /// The sentence for a step, without its component. `subject` is the object, or how many objects of which kind.
 pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
     if let Some(obstacle) = obstacle(log, span) {
+        if let Action::Awaits { awaited, .. } = span.action {
+            return format!("{}: {obstacle}", describe_wait(log, span, awaited, subject));
+        }
         let what = span.action.container().map_or_else(|| subject.to_owned(), |name| format!("container {name}"));
         return format!("cannot start {what} at first: {obstacle}");
     }
@@ -52,26 +57,30 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         Action::FaultEnds(fault) => format!("no longer: {fault}"),
         Action::Mark(text) => text.to_string(),
         Action::OrdersNode => "orders a node at its next scan".to_owned(),
-        Action::Boots => "waits until the new machine has booted".to_owned(),
-        Action::WaitsForMetrics => "waits until the metrics show the load".to_owned(),
+        Action::Measures => "waits until a periodic check of the metrics calls for a change".to_owned(),
         Action::Stabilizes => "waits for its stabilization window to pass".to_owned(),
-        Action::ProcessEnds => "the process ends".to_owned(),
+        Action::ProcessEnds(how) => describe_ending(*how).to_owned(),
+        Action::WaitsToRestart => "backs off before it is restarted".to_owned(),
+        Action::Member(note) => describe_member(*note, span.by),
+        Action::Timer(origin) => describe_timer(*origin).to_owned(),
+        Action::Awaits { awaited, code: None } => describe_wait(log, span, *awaited, subject),
+        Action::Awaits { awaited, code: Some(code) } => {
+            format!("gets the error {code}, and {}", describe_wait(log, span, *awaited, subject))
+        }
+        Action::IsRefused { verb, code } => format!("gets the error {code} for its {} request", verb.as_str()),
+        Action::Watches => format!("opens a new watch of {subject}"),
+        Action::Precedes(awaited) => describe_time_before(*awaited, subject),
+        Action::Loses(passing) => describe_loss(log, span, passing),
+        Action::Begins => describe_beginning(log, span, subject),
         Action::ProcessStarts => "the process starts".to_owned(),
         Action::Leads => "becomes the leader".to_owned(),
-        Action::Waits if ends_at_deadline(log, span) => {
-            format!("waits until the progress deadline of {subject} passes")
-        }
-        Action::Waits if let Some(why) = find_eviction(log, span) => {
-            format!("runs {subject} until it evicts it: {why}")
-        }
-        Action::Waits if ends_with_available_pod(log, span) => format!("waits for the minReadySeconds of {subject}"),
-        Action::Waits => waits(span.by, subject),
-        Action::WaitsToBind if has_claim(log, span) => format!("waits for the volumes of {subject} before it binds"),
-        Action::WaitsToBind => format!("waits before it binds {subject}"),
+        Action::Waits if subject.is_empty() => "does not act yet".to_owned(),
+        Action::Waits => format!("does not act on {subject} yet"),
         Action::WaitsFor(limit) => format!("waits for {}", name_limit(*limit)),
-        Action::WaitsBehind(limit) => format!("waits for {}, with {subject} in its queue", name_limit(*limit)),
+        Action::WaitsBehind(None) => format!("is busy with earlier work, with {subject} in its queue"),
+        Action::WaitsBehind(Some(limit)) => format!("waits for {}, with {subject} in its queue", name_limit(*limit)),
+        Action::WaitsToList => format!("takes {subject} up only when a new leader has listed it"),
         Action::WaitsToLead => "waits until it is the leader".to_owned(),
-        Action::IsDown => "is down".to_owned(),
         Action::Reconciles => format!("checks {subject}"),
         Action::Sends { .. } if is_signing(log, span) => {
             format!("answers {subject} in place of the controller manager's signer")
@@ -103,63 +112,74 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         Action::Starts { container } => format!("starts container {container}"),
         Action::BecomesReady { container } => format!("waits until container {container} is ready"),
         Action::Runs { container } => format!("runs container {container} until it exits"),
-        Action::FinishesSync => format!("finishes its sync of {subject}, such as a pull or a hook"),
         Action::Stops => of("stops the containers", ""),
         Action::StopsSandbox => format!("notices the exit, and stops the sandbox of {subject}"),
         Action::Other(what) => (*what).replace('-', " "),
     }
 }
 
-/// The object of a step as it was at an instant; `None` if the run has not kept it. [ns]
-fn find_version(log: &Log<'_>, span: &Span, at: i64) -> Option<Value> {
-    log.versions_of(&log.objects()[span.object? as usize])?.at(at.max(0) as u64)
+fn describe_ending(how: Ending) -> &'static str {
+    match how {
+        Ending::Killed | Ending::Terminated => "the process ends",
+        Ending::LeaseLost => "loses its lease, and exits",
+        Ending::DiskFull => "cannot write to its full disk, and exits",
+        Ending::OutOfMemory => "runs out of memory, and is killed",
+    }
+}
+
+fn describe_member(note: EtcdNote, by: Agent) -> String {
+    match note {
+        EtcdNote::Started => "the process starts".to_owned(),
+        EtcdNote::Stopped => "the process ends".to_owned(),
+        EtcdNote::Campaigned { .. } => "asks the other members for votes".to_owned(),
+        EtcdNote::Leader { member, .. } if Agent::Etcd(member) == by => "becomes the leader".to_owned(),
+        EtcdNote::Leader { member, .. } => format!("follows etcd-{member}"),
+        EtcdNote::LeaderLost { .. } => "finds that it has no leader".to_owned(),
+        EtcdNote::NoSpace => "has no room for the write within its quota, and raises the alarm NOSPACE".to_owned(),
+        other => what_name(&What::Etcd(other)).replace('-', " "),
+    }
+}
+
+fn describe_loss(log: &Log<'_>, span: &Span, passing: &Passing) -> String {
+    let mut text = "loses a request".to_owned();
+    if let Some(error) = passing.why {
+        text += &format!(" ({})", error.as_str());
+    }
+    let target = match passing.at.trim_start_matches("default/") {
+        "" => "no pod".to_owned(),
+        pod => format!("Pod {pod}"),
+    };
+    // Only a loss by old rules has a second cause.
+    match passing.via.and_then(|node| log.setup.nodes.get(node as usize)) {
+        Some(node) if log.behind.contains_key(&span.records.1) => {
+            format!("{text}: the old rules of {} lead to {target}", node.name)
+        }
+        _ if passing.at.is_empty() => format!("{text}, which reaches no pod"),
+        Some(node) => format!("{text}: the rules of {} lead to {target}", node.name),
+        None => format!("{text} to {target}"),
+    }
+}
+
+fn describe_beginning(log: &Log<'_>, span: &Span, subject: &str) -> String {
+    match &log.entry(span.records.1).act {
+        Act::Pod { step: PodStep::PullStarted, detail } => format!("begins to pull image {detail}"),
+        Act::Pod { step: PodStep::Killing, .. } => format!("begins to stop {subject}"),
+        Act::Container(note) => match note.step {
+            ContainerStep::Restarting => format!("restarts container {}", note.container),
+            ContainerStep::BackOff => format!("begins a back-off for container {}", note.container),
+            ContainerStep::Stopping => format!("begins to stop container {}", note.container),
+            ContainerStep::Signalled => format!("sends {} to container {}", &*note.detail, note.container),
+            ContainerStep::HookStarted => format!("starts the {} hook of container {}", &*note.detail, note.container),
+            _ => format!("syncs {subject}"),
+        },
+        _ => format!("syncs {subject}"),
+    }
 }
 
 /// The simulated API server signs certificates itself, which a reader must not take for Kubernetes' design.
 fn is_signing(log: &Log<'_>, span: &Span) -> bool {
     let kind = span.object.map(|object| log.objects()[object as usize].kind);
     matches!(span.by, Agent::ApiServer(_)) && kind == Some(Kind::CERTIFICATE_REQUEST)
-}
-
-fn has_claim(log: &Log<'_>, span: &Span) -> bool {
-    let Some(pod) = find_version(log, span, span.end) else { return false };
-    let mut volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
-    volumes.any(|volume| volume["persistentVolumeClaim"].is_object() || volume["ephemeral"].is_object())
-}
-
-/// Whether a Deployment exceeds its progress deadline at the end of a wait, and not before.
-fn ends_at_deadline(log: &Log<'_>, span: &Span) -> bool {
-    let is_exceeded = |at| {
-        let version = find_version(log, span, at).unwrap_or(Value::Null);
-        find_condition(&version, "Progressing").is_some_and(|it| it["reason"] == "ProgressDeadlineExceeded")
-    };
-    span.by == Agent::DeploymentController && !is_exceeded(span.start) && is_exceeded(span.end + WAIT)
-}
-
-/// The first sentence of the reason for which a kubelet evicts a pod at the end of a wait.
-fn find_eviction<'l>(log: &'l Log<'_>, span: &Span) -> Option<&'l str> {
-    let pod = Some(&log.objects()[span.object? as usize]).filter(|pod| pod.is_evicted_at(span.end))?;
-    pod.eviction.as_ref()?.1.split(". ").next()
-}
-
-/// Whether a workload's status has a ready pod that is not available during a wait, and counts that pod afterwards.
-/// Only `minReadySeconds` make a difference between the two numbers.
-fn ends_with_available_pod(log: &Log<'_>, span: &Span) -> bool {
-    let Some(before) = find_version(log, span, span.end) else { return false };
-    let Some(after) = find_version(log, span, span.end + WAIT) else { return false };
-    let (ready, available) = match span.by {
-        Agent::DaemonSetController => ("status.numberReady", "status.numberAvailable"),
-        Agent::DeploymentController => return false,
-        _ => ("status.readyReplicas", "status.availableReplicas"),
-    };
-    let read_number = |workload: &Value, field: &str| Field(workload).get(field).0.as_i64().unwrap_or(0);
-    let were_available = read_number(&before, available);
-
-    // A controller that hangs looks later than its timer says. That of DaemonSets adds a second to the timer.
-    let timer = (read_number(&before, "spec.minReadySeconds") + 1) * SECOND as i64;
-    read_number(&before, ready) > were_available
-        && read_number(&after, available) > were_available
-        && span.end - span.start <= timer + WAIT
 }
 
 /// Whether the request of a write is for the object itself, and not for its status or another part.
@@ -189,8 +209,12 @@ pub(super) fn describe_waits(log: &Log<'_>, request: Place) -> String {
 
 /// Why a step that is usually short has waited.
 fn obstacle<'l>(log: &'l Log<'_>, span: &Span) -> Option<&'l str> {
-    let pod = span.object.filter(|_| matches!(span.action, Action::Prepares | Action::Starts { .. }))?;
-    let warnings = &log.objects()[pod as usize].obstacles;
+    let is_retry = matches!(span.action, Action::Awaits { awaited: Awaited::Retry | Awaited::PodSync, .. });
+    let is_start = is_retry || matches!(span.action, Action::Prepares | Action::Starts { .. });
+    if !is_start || !matches!(span.by, Agent::Kubelet(_)) {
+        return None;
+    }
+    let warnings = &log.objects()[span.object? as usize].obstacles;
     let (_, message) = warnings.iter().rfind(|(at, _)| (span.start..span.end - WAIT).contains(at))?;
     Some(message.trim_start_matches("Error: "))
 }
@@ -211,18 +235,6 @@ fn until(note: &ContainerNote, container: &str) -> String {
             None | Some(0) => format!("runs {container} until it exits"),
             Some(code) => format!("runs {container} until it exits with code {code}"),
         },
-    }
-}
-
-/// What a component waits for before it acts by its clock.
-fn waits(by: Agent, subject: &str) -> String {
-    match by {
-        Agent::TaintEvictionController => format!("waits as long as {subject} tolerates the taint"),
-        Agent::NodeController => format!("waits in vain for a report about {subject}"),
-        Agent::HorizontalPodAutoscaler => "waits for its next check".to_owned(),
-        Agent::CronJobController => "waits for the schedule".to_owned(),
-        Agent::Kubelet(_) => format!("does not act on {subject} yet"),
-        _ => format!("keeps {subject} in its queue"),
     }
 }
 
@@ -325,6 +337,7 @@ pub(super) fn record(log: &Log<'_>, entry: &Entry) -> String {
         ) => "committed: created".to_owned(),
         Act::Committed(Change::Deleted) => "committed: deleted".to_owned(),
         Act::Committed(_) => "committed: modified".to_owned(),
+        Act::Reconciled => "reconciled".to_owned(),
         Act::Reconcile => "reconcile".to_owned(),
         Act::Schedule(choice) => match &choice.node {
             Some(node) => format!("schedule on {node}:"),
@@ -335,7 +348,13 @@ pub(super) fn record(log: &Log<'_>, entry: &Entry) -> String {
         Act::Mark(text) => return format!("mark: {text}"),
         Act::Scaling(scaling) => format!("scaling {} → {}", scaling.current, scaling.replicas),
         Act::Started => "started".to_owned(),
-        Act::Ended => "ended".to_owned(),
+        Act::Ended(how) => format!("ended: {}", how.as_str()),
+        Act::Restarting(after) => format!("restarting after {}", short(after.unsigned_abs())),
+        Act::Member(note) => what_name(&What::Etcd(*note)).to_owned(),
+        Act::Wait(wait) => format!("wait ({}): {}", wait.awaited.reason().as_str(), wait.awaited.as_str()),
+        Act::Input(text) => return format!("input: {text}"),
+        Act::Rules => "rules".to_owned(),
+        Act::Traffic(passing) => format!("traffic {}:", passing.step.as_str()),
         Act::Leading => "leading".to_owned(),
     };
     what + &object.unwrap_or_default()

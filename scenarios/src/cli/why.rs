@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use diagnostics::Hint;
 use figures::chart_request::Source;
 use simulation::target::{Target, select_for_story};
-use wavetank_reports::story::{self, Log, Question, State, Story};
+use wavetank_reports::story::{self, Log, NoStory, Question, State, Story};
 
 use super::error::{CommandError, CommandResult};
 use super::explain::{ExplainArgs, explain};
@@ -24,6 +24,9 @@ wavetank reads the trace that `wavetank run` wrote, and follows the causes backw
 fault that started them. The column SHARE shows each step's share of the total time. Without STATE, wavetank explains \
 the object's latest state. For a Deployment, StatefulSet or DaemonSet, that is the latest rollout of all its pods.
 
+For a component such as etcd, kube-scheduler-1 or kubelet/worker-1, wavetank explains its last outage. For \
+traffic/NAME, wavetank explains each burst of lost requests.
+
 With --scheduling, wavetank shows a scheduling attempt of a pod instead: what moved the pod into the active queue, \
 which filters rejected which nodes and why, the scores of the remaining nodes, and which pods were preempted. In a \
 cluster of more than 100 nodes, the report names the 20 best nodes and 20 nodes for each reason, and counts the rest.
@@ -33,20 +36,24 @@ Examples:
   wavetank why pod/web-0 --scheduling       why is the pod on its node, or why is it pending?
   wavetank why deployment/web --run shop    what happened in the latest rollout?
   wavetank why 'pods -l app=web' Ready      which pod was ready last, and why?
+  wavetank why deployment/web NotReady      why did it last lose a ready pod?
+  wavetank why traffic/web                  why were requests lost?
+  wavetank why etcd --nth 1                 what caused the first outage of etcd?
   wavetank why pod/web-0 Deleted --as mermaid -o web-0.mmd
   wavetank why node/worker-2 Unknown --as waterfall -o node.png
   wavetank why pod/web-0 --scheduling --attempt 1 -o scores.svg -o scores.png
 
 States:
-  pods       Created, Scheduled, Running, Ready, NotReady, Failing, Succeeded, Failed,
-             Terminating, Deleted
-  nodes      Created, Ready, NotReady, Unknown, Cordoned, Uncordoned, Deleted
-  workloads  Created, Changed, RolledOut, Deleted
-  others     Created, Changed, Deleted
-  all        every condition and phase that the script function `wait` accepts,
-             such as Complete, Ready=False or Bound")]
+  pods        Created, Unschedulable, Scheduled, Running, Ready, NotReady, Failing,
+              Restarted, Succeeded, Failed, Terminating, Deleted
+  nodes       Created, Ready, NotReady, Unknown, Cordoned, Uncordoned, Deleted
+  workloads   Created, Changed, RolledOut, Deleted; for any of their pods:
+              Unschedulable, NotReady, Failing, Restarted
+  any object  Created, Changed, Deleted, and every condition and phase that the script
+              function `wait` accepts, such as Complete, Ready=False or Bound
+  components  Down, NoLeader, Full, Disturbed, Started, Leading")]
 pub(super) struct WhyArgs {
-    /// The object, such as pod/web-0, deployment/web or node/worker-1. With a namespace: shop:deployment/web
+    /// An object such as pod/web-0 or shop:deployment/web, a component such as etcd, or traffic/NAME
     #[arg(value_name = "KIND/NAME")]
     object: String,
     /// The state to explain, such as Ready or Deleted [default: the object's latest state]
@@ -61,7 +68,7 @@ pub(super) struct WhyArgs {
     /// Show this scheduling attempt, counted from 1; implies --scheduling [default: the last attempt]
     #[arg(long, value_name = "N", conflicts_with_all = OF_STATES)]
     attempt: Option<u32>,
-    /// If the object reached the state several times, which time to explain, counted from 1 [default: the last]
+    /// Which outage, burst, rollout or arrival in the state to explain, counted from 1 [default: the last]
     #[arg(long, value_name = "N")]
     nth: Option<usize>,
     /// Show every record of the trace instead of a summary
@@ -140,8 +147,6 @@ fn to_explain(args: &WhyArgs) -> Result<ExplainArgs, CommandError> {
 }
 
 fn answer(args: &WhyArgs) -> Result<String, CommandError> {
-    let target = Target::parse(&args.object)?.in_namespace(args.namespace.as_deref())?;
-    let selection = select_for_story(&target)?;
     let run = args.run.open(args.older_run.as_deref())?;
     // Most answers need only the trace.
     let history = run.object_history().unwrap_or_else(|problem| {
@@ -149,9 +154,7 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
         None
     });
     let log = log_of(&run)?.with_history(history.as_deref());
-    let question = Question { state: args.state.as_deref(), nth: args.nth, all: args.all, ..Question::default() };
-    let story = story::explain_last(&log, &[selection], &question)
-        .map_err(|problem| CommandError::user(problem.message).with_hints(problem.hint.map(Hint::new)))?;
+    let story = find_story(&log, args)?;
 
     // The steps of a pending pod end with its creation.
     if let Some(pod) = story.object.strip_prefix("Pod ")
@@ -178,6 +181,18 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
             }
         }
     }
+}
+
+fn find_story(log: &Log<'_>, args: &WhyArgs) -> Result<Story, CommandError> {
+    let refuse = |problem: NoStory| CommandError::user(problem.message).with_hints(problem.hint.map(Hint::new));
+    let question =
+        Question { object: &args.object, namespace: None, state: args.state.as_deref(), nth: args.nth, all: args.all };
+    if let Some(story) = Story::find_beyond_objects(log, &question).map_err(refuse)? {
+        return Ok(story);
+    }
+
+    let target = Target::parse(&args.object)?.in_namespace(args.namespace.as_deref())?;
+    story::explain_last(log, &[select_for_story(&target)?], &question).map_err(refuse)
 }
 
 /// All records of a run, for stories.

@@ -78,7 +78,7 @@ fn the_lead_time_of_autoscaling_begins_with_the_load() {
 
     let story = why("lead-time", script);
 
-    let steps = ["the sale begins", "metrics show the load", "finds no node", "orders a node", "has booted", "pulls"];
+    let steps = ["new demand", "check of the metrics", "finds no node", "orders a node", "has booted", "pulls"];
     assert_in_order(&story, &steps);
     assert!(!story.contains("Lease") && !story.contains("kubectl"), "{story}");
 }
@@ -92,5 +92,5 @@ fn a_wait_for_a_missing_object_names_it() {
 
     let story = why_pod("missing", &spec, r#"kubectl("create configmap late"); run_for("30s");"#, "Ready");
 
-    assert!(story.contains(r#"cannot start container web at first: configmap "late" not found"#), "{story}");
+    assert!(story.contains(r#"Pod app again: configmap "late" not found"#), "{story}");
 }

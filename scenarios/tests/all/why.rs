@@ -160,3 +160,78 @@ fn arrows_show_the_version_namespace_and_user_that_were_sent() {
     folder.run("chart --kind sequence -o a.svg").ends(0);
     insta::assert_snapshot!(texts(&folder.read("a.svg")));
 }
+
+const SERVED: &str = r#"cluster(#{ nodes: 3, etcd: 3, schedulers: 2 });
+    kubectl("create deployment web --image=nginx:1.27 --replicas=4");
+    kubectl("expose deployment web --port=80");
+    wait("deployment/web", "rolled out");
+    traffic("service/web", #{ rps: 50 });"#;
+
+#[test]
+fn lost_requests_and_a_late_rollout_lead_to_the_outage_of_etcd() {
+    let script = r#"run_for("1s");
+        crash(leader("etcd"));
+        kubectl("set image deployment/web nginx=nginx:1.28");
+        run_for("3s");
+        crash(leader("etcd"));
+        run_for("30s");
+        restart("etcd");
+        run_for("90s");"#;
+    let questions = ["traffic/web", "deployment/web", "etcd", "etcd --nth 1", "controller-manager"];
+    insta::assert_snapshot!(ask(&run("quorum", &format!("{SERVED}{script}")), &questions));
+}
+
+#[test]
+fn each_of_several_faults_at_one_instant_keeps_its_own_effects() {
+    let script = r#"crash("node/worker-1");
+        crash(leader("kube-scheduler"));
+        during("5s", || hang("kube-proxy/worker-2"));
+        run_for("70s");
+        expect(why("API server").steps.is_empty(), "no outage");
+        expect(why("kube-proxy worker-2").ended > 5.0, "the hang has ended");"#;
+    let folder = run("faults", &format!("{SERVED}{script}"));
+    let questions = [
+        "worker-1 NotReady",
+        "deployment/web NotReady",
+        "kubelets --all",
+        "kube-proxy/worker-2 --json",
+        "kube-scheduler",
+        "kube-scheduler Leading",
+        "traffic --as mermaid",
+        "traffic/web -o lost.svg",
+        "etcd",
+        "etcd Full",
+        "etcd Ready",
+        "etcd-7",
+        "kube-scheduler --nth 0",
+        "traffic/shop",
+        "traffic/web --nth 99",
+    ];
+    insta::assert_snapshot!(ask(&folder, &questions) + texts(&folder.read("lost.svg")).as_str());
+}
+
+#[test]
+fn a_full_database_is_an_outage() {
+    let script = r#"cluster(#{ nodes: 1, settings: #{ etcd: #{ "quota-backend-bytes": "4Mi" } } });
+        load(#{ rate: 20, size: "100Ki", objects: 60 });
+        run_for("30s");"#;
+    insta::assert_snapshot!(ask(&run("full", script), &["etcd", "kube-scheduler"]));
+}
+
+#[test]
+fn a_workload_answers_for_the_troubles_of_its_pods() {
+    let script = r#"cluster(#{ nodes: 1 });
+        kubectl("create deployment brief --image=busybox:1.36 -- sleep 5");
+        kubectl("create deployment typo --image=nginx:does-not-exist");
+        kubectl("create deployment large --image=nginx:1.27");
+        kubectl("set resources deployment large --requests=cpu=100");
+        run_for("1m");"#;
+    let questions = [
+        "deploy/brief",
+        "deploy/brief Restarted",
+        "deploy/typo Failing",
+        "deploy/large Pending",
+        "deploy/typo Restarted",
+    ];
+    insta::assert_snapshot!(ask(&run("troubles", script), &questions));
+}

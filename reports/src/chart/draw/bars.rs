@@ -2,7 +2,7 @@
 
 use super::{AIR, Extent, Plan, is_free};
 use crate::canvas::{Anchor, Area};
-use crate::chart::model::Bar;
+use crate::chart::model::{Bar, Row};
 use crate::chart::overlap;
 use crate::chart::phrases::time;
 use crate::meanings::Tone;
@@ -51,7 +51,7 @@ enum Side {
 }
 
 impl Plan<'_> {
-    pub(super) fn bars<'b>(&mut self, name: &str, bars: impl Iterator<Item = &'b Bar>, middle: f64) -> Vec<Drawn<'b>> {
+    pub(super) fn bars<'b>(&mut self, row: &Row, bars: impl Iterator<Item = &'b Bar>, middle: f64) -> Vec<Drawn<'b>> {
         let shown = self.chart.shown;
         let half = (self.place.unit * 0.4).min(self.size * 0.75);
         let is_shown = |bar: &&Bar| {
@@ -99,7 +99,9 @@ impl Plan<'_> {
             let label = self.words.say(bar.labels.first().map_or(bar.meaning, String::as_str));
             let length = self.words.say(&time(bar.period.1 - bar.period.0));
             let comma = if label.is_empty() { "" } else { ", " };
-            self.scene.hint(Area { right, ..area }, format!("{}: {label}{comma}{length}", self.words.say(name)));
+            let hint = format!("{}: {label}{comma}{length}", self.words.say(&row.name));
+            self.add_region(row, Area { right, ..area }, Some(bar.period), &hint);
+            self.scene.hint(Area { right, ..area }, hint);
             drawn.push(Drawn { bar, extent: (left, right), color, solid_end });
         }
         drawn.retain(|bar| bar.extent.1 - bar.extent.0 >= 1.0);

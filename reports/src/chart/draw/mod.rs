@@ -28,7 +28,7 @@ pub(crate) use self::legend::number_categories;
 pub(crate) use self::names::draw_heading;
 use super::model::{Body, Chart, Lane, Row, Step};
 use super::phrases::time;
-use crate::canvas::{Area, Scene};
+use crate::canvas::{Area, Region, Scene};
 use crate::theme::{Theme, Translator};
 
 /// [px]
@@ -229,7 +229,7 @@ impl<'a> Plan<'a> {
         self.name(row, (top, bottom));
 
         match &row.body {
-            Body::Lane(lane) => self.lane(&row.name, lane, top),
+            Body::Lane(lane) => self.lane(row, lane, top),
             Body::Plot(plot) => self.plot(row, plot, (top, bottom)),
         }
         self.show(true);
@@ -240,11 +240,18 @@ impl<'a> Plan<'a> {
         y
     }
 
-    fn lane(&mut self, name: &str, lane: &Lane, top: f64) {
+    /// Lets a reader of the run viewer select a bar or a plot.
+    fn add_region(&mut self, row: &Row, area: Area, period: Option<super::Period>, label: &str) {
+        if let Some(subject) = &row.subject {
+            self.scene.regions.push(Region { area, subject: subject.clone(), period, label: label.to_owned() });
+        }
+    }
+
+    fn lane(&mut self, row: &Row, lane: &Lane, top: f64) {
         for (line, moments) in (0..).zip(self.moments_by_line(lane)) {
             let middle = top + self.place.unit * (f64::from(line) + 0.5);
             self.show_the_past();
-            let bars = self.bars(name, lane.bars.iter().filter(|bar| bar.line == line), middle);
+            let bars = self.bars(row, lane.bars.iter().filter(|bar| bar.line == line), middle);
 
             let mut taken = self.moments(&moments, &bars, middle);
             let has_sides = !lane.bars.iter().any(|bar| bar.thin);

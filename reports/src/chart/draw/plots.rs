@@ -99,6 +99,7 @@ impl Plan<'_> {
         }
 
         self.show_the_past();
+        self.add_region(row, Area::new(self.axis.left, field.top, self.axis.right, field.bottom), None, &row.name);
         self.layers(plot, &field);
         self.spreads(plot, &field);
         let mut drawn = vec![Vec::new(); plot.curves.len()];

@@ -7,6 +7,7 @@ use objects::Kind;
 use protocol::client::Agent;
 
 use super::{BEFORE_PODS, CAUSE, Choice, EXTRA, Entry, NEEDED, Offer, failure, lane_of, leaders, moment};
+use crate::canvas::RowSubject;
 use crate::drawing::facts::{Actor, Command, Component, Deed, Done, ETCD, Facts, Part, Refusal};
 use crate::drawing::findings::{Topic, What};
 use crate::drawing::model::{Bar, Group, Lane, Moment, Row};
@@ -42,7 +43,9 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     }
 
     for (name, known) in by_name(facts) {
-        let build = move || Row::lane(name, Group::Components, component_lane(choice, name, known));
+        let subject = known.agent.map_or(RowSubject::Faults(name.to_owned()), RowSubject::Process);
+        let build =
+            move || Row::lane(name, Group::Components, component_lane(choice, name, known)).about(subject.clone());
         let mut entry = Entry::new(name, build).also("components");
         entry.also.extend(known.agent.map(|agent| agent.name().to_owned()));
         let place = known.agent.map_or(0, order);

@@ -8,6 +8,7 @@ use protocol::client::Agent;
 
 use super::{CAUSE, Choice, Entry, NEEDED, Offer, lane_of, moment, periods};
 use crate::account::Account;
+use crate::canvas::RowSubject;
 use crate::drawing::facts::{Facts, Lease, Part, RaftRole, Renewals};
 use crate::drawing::model::{Bar, Group, Lane, Row};
 use crate::drawing::words::time;
@@ -23,14 +24,19 @@ pub(super) fn entries(facts: &Facts) -> Vec<(Agent, Entry<'_>)> {
     if !facts.leaders.is_empty() {
         entries.push((
             Agent::Etcd(99),
-            Entry::new(ETCD_LEADER, move || row(ETCD_LEADER, etcd_leader(facts))).also("leaders"),
+            Entry::new(ETCD_LEADER, move || {
+                row(ETCD_LEADER, etcd_leader(facts)).about(RowSubject::Leadership(Agent::Etcd(0)))
+            })
+            .also("leaders"),
         ));
     }
 
     for (key, lease) in &facts.elections.leases {
         let last = *lease.candidates.last().expect("a candidate has asked for it");
         let [name, renewals_name] = names(key);
-        let holder = Entry::new(name.clone(), move || row(&name.replace("kube-", ""), holders(facts, key, lease)));
+        let holder = Entry::new(name.clone(), move || {
+            row(&name.replace("kube-", ""), holders(facts, key, lease)).about(RowSubject::Leadership(last))
+        });
         let renewed = move || Row {
             depth: 1,
             aside: interval(&lease.renewals),

@@ -10,6 +10,7 @@ use super::states::draw_bars;
 use super::{BEFORE_PODS, CAUSE, Choice, EXTRA, Entry, Offer, lane_of, lanes, leaders, moment};
 use crate::account::NodeState;
 use crate::account::details::Attachment;
+use crate::canvas::RowSubject;
 use crate::drawing::facts::{Component, Facts, Part};
 use crate::drawing::model::{Bar, Group, Row};
 use crate::drawing::within;
@@ -24,7 +25,9 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     let facts = choice.facts;
     let details = &facts.account.details;
     let hit = |part| facts.components.iter().filter(move |it| it.part == part).map(|it| (it.name.as_str(), Some(it)));
-    let mut entries: Vec<Entry<'a>> = hit(Part::Zone).map(|(name, zone)| Entry::of(node(facts, name, zone))).collect();
+    let mut entries: Vec<Entry<'a>> = hit(Part::Zone)
+        .map(|(name, zone)| Entry::of(node(facts, name, zone).about(RowSubject::Faults(name.to_owned()))))
+        .collect();
 
     let names = facts.nodes.iter().map(|node| &node.name).chain(details.ordered_nodes.keys());
     let nodes: BTreeMap<&str, Option<&Component>> =
@@ -103,6 +106,7 @@ fn node(facts: &Facts, name: &str, component: Option<&Component>) -> Row {
         Vec::from_iter((0 < ready && ready < removed).then(|| moment(ready, &["joined, Ready", "Ready"])));
     moments.extend((removed < facts.end).then(|| moment(removed, &["removed"])));
     Row { aside: facts.name_zone(name), ..Row::lane(name, Group::Nodes, lane_of(bars, moments)) }
+        .about(RowSubject::of_object("Node", &Key::new("", name)))
 }
 
 fn draw_taints(facts: &Facts, node: &str) -> Vec<Bar> {

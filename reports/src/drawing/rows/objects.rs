@@ -10,6 +10,7 @@ use super::lanes::has_pods;
 use super::states::{EXISTS, draw_bars, draw_state};
 use super::{BEFORE_PODS, CAUSE, Choice, EXTRA, Entry, NEEDED, Offer, failure, full_name, lane_of, moment, periods};
 use crate::account::Service;
+use crate::canvas::RowSubject;
 use crate::drawing::facts::{Autoscaler, CronJob, Facts, Held, Job, JobState, Object, Workload};
 use crate::drawing::findings::Topic;
 use crate::drawing::model::{Bar, Body, Group, Lane, Layer, Plot, Row};
@@ -70,7 +71,10 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
         let aside = if namespaces.len() > 1 { &*key.namespace } else { "" };
         let name = format!("{} {}", kind.name(), key.name);
         let shown = name.clone();
-        let build = move || Row { aside: aside.to_owned(), ..draw_life(facts, &lives, &shown) };
+        let build = move || {
+            Row { aside: aside.to_owned(), ..draw_life(facts, &lives, &shown) }
+                .about(RowSubject::of_object(kind.name(), key))
+        };
         entries.push(Entry::new(path(kind.name(), key), build).also(name).of_object(kind.name(), key));
     }
     entries

@@ -4,6 +4,7 @@ use objects::Key;
 
 use super::{Choice, Entry, RULES_BY_NODE, containers, endpoints, lane_of, moment};
 use crate::account::details::{Endpoint, Role};
+use crate::canvas::RowSubject;
 use crate::drawing::facts::{BackOff, Container, Facts, PRE_STOP, Pod, Probe, Run};
 use crate::drawing::findings::Topic;
 use crate::drawing::model::{Bar, Group, Lane, Row};
@@ -91,7 +92,9 @@ impl<'a> Part<'a> {
     }
 
     pub fn entry(self, choice: &'a Choice<'a>, lives: Vec<&'a Pod>) -> Entry<'a> {
-        let entry = Entry::new(self.name(), move || self.row(choice, &lives));
+        let entry = Entry::new(self.name(), move || {
+            self.row(choice, &lives).about(RowSubject::of_object("Pod", &lives[0].key))
+        });
         match self {
             Part::Container(name, role) => {
                 let entry = entry.also("containers").also(name).also(format!("container {name}"));

@@ -11,6 +11,7 @@ use super::containers::back_off;
 use super::entry::is_stable;
 use super::{Choice, Entry, OTHER_PODS, OfPod, full_name, lane_of, parts};
 use crate::account::details::Role;
+use crate::canvas::RowSubject;
 use crate::drawing::facts::{Facts, Pod, State, Workload, counts, find_counted_part};
 use crate::drawing::findings::{Finding, Topic, What};
 use crate::drawing::model::{Bar, Body, Curve, Group, Layer, Plot, Row, Stroke, cropped, value_at};
@@ -384,6 +385,7 @@ fn numbers(choice: &Choice<'_>, workload: &Workload) -> Row {
         plot.curves.push(Curve::of_steps("new version", Stroke::Strong, &steps, facts.end));
     }
     Row::plot(format!("pods of {}", workload.name()), Group::Pods, plot)
+        .about(RowSubject::of_object(workload.kind.name(), &workload.key))
 }
 
 /// The newest version, if an older version was ready before it. A template that is edited right after its creation has
@@ -421,6 +423,7 @@ fn single(choice: &Choice<'_>, workload: &Workload, lives: &[&Pod], is_mixed: bo
         aside = format!("{aside}, {}", facts.name_zone(&aside));
     }
     Row { aside, ..Row::lane(name_pod(workload, lives[0]), Group::Pods, lane_of(bars, [])) }
+        .about(RowSubject::of_object("Pod", &lives[0].key))
 }
 
 /// A state of a pod, with its reason.

@@ -8,6 +8,7 @@ use kernel::sort::SharedSort;
 use super::{BEFORE_PODS, Choice, Entry, Offer, lane_of, plots};
 use crate::account::Traffic;
 use crate::account::details::Window;
+use crate::canvas::RowSubject;
 use crate::drawing::Period;
 use crate::drawing::facts::Shares;
 use crate::drawing::findings::Topic;
@@ -110,7 +111,8 @@ fn whole(choice: &Choice<'_>, stream: &Traffic) -> Row {
     };
     let layers: Vec<Layer> = facts.rates(stream).map(layer).collect();
     if !layers.is_empty() {
-        return Row::plot(title, Group::Quantities, rates(choice, stream, layers));
+        return Row::plot(title, Group::Quantities, rates(choice, stream, layers))
+            .about(RowSubject::Stream(stream.name.clone()));
     }
 
     let lost = losses::periods(stream, frame.counted).into_iter().map(|loss| {
@@ -119,6 +121,7 @@ fn whole(choice: &Choice<'_>, stream: &Traffic) -> Row {
     });
     let served = facts.served(stream, frame.counted).map(|period| Bar::thin(period, "served"));
     Row::lane(title, Group::Quantities, lane_of(served.into_iter().chain(lost), []))
+        .about(RowSubject::Stream(stream.name.clone()))
 }
 
 /// A rate is the mean of a window. This moves the losses of each window into the time in which they happened, so that
@@ -197,7 +200,7 @@ fn by_version(choice: &Choice<'_>, stream: &Traffic, shares: &Shares<'_>) -> Row
         plot.notes.extend(phases.map(note));
         plot.height = 5.0;
     }
-    Row::plot(label_stream(stream), Group::Quantities, plot)
+    Row::plot(label_stream(stream), Group::Quantities, plot).about(RowSubject::Stream(stream.name.clone()))
 }
 
 fn median_latencies(shares: &Shares<'_>) -> Plot {

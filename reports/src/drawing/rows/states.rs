@@ -5,6 +5,7 @@
 use serde_json::Value;
 
 use super::{full_name, lane_of, moment, periods};
+use crate::canvas::RowSubject;
 use crate::drawing::facts::Facts;
 use crate::drawing::model::{Bar, Group, Row};
 use crate::history::Versions;
@@ -41,6 +42,7 @@ pub(in crate::drawing) fn draw_writes(versions: &Versions, object: &str, name: &
 fn add_ticks(versions: &Versions, name: &str, bars: Vec<Bar>) -> Row {
     let lane = lane_of(bars, versions.instants().map(|at| moment(at, &[])));
     Row { tick_meaning: WRITE, ..Row::lane(name, Group::Objects, lane) }
+        .about(RowSubject::of_object(&versions.kind, &versions.key))
 }
 
 /// A bar for each state, and a thin one with the meaning `otherwise` while the object has none.

@@ -5,21 +5,21 @@
 
 mod versions;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use etcd::EtcdNote;
 use kernel::Instant;
 use objects::{Key, Kind};
 use protocol::client::Agent;
+use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
-use protocol::trace::note::{Change, ContainerNote, PodStep, RequestDetails, Scaling, TrafficStep};
-use protocol::trace::{Record, What};
+use protocol::trace::note::{Change, ContainerNote, ContainerStep, Passing, PodStep, RequestDetails, Scaling};
+use protocol::trace::{Origin, Record, Wait, What};
 use trace_file::jsonl;
 
-use super::limits::{Backlogs, Limit};
-use super::steps::WAIT;
 use crate::account::KnownFaults;
 use crate::history::{History, Versions};
 
@@ -29,6 +29,14 @@ const OBSTACLES: [&str; 5] = ["Failed", "FailedAttachVolume", "FailedCreate", "F
 /// Position of an entry in the log.
 pub(super) type Place = usize;
 
+/// What holds a request back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Limit {
+    /// [requests per second]
+    Rate(u32),
+    Seats,
+}
+
 /// The records of a run, in order.
 pub struct Log<'a> {
     pub(super) setup: &'a Setup,
@@ -37,19 +45,23 @@ pub struct Log<'a> {
     entries: Vec<Entry>,
     objects: Vec<Object>,
     numbers: BTreeMap<(Kind, Key), u32>,
-    /// Faults, and the starts and ends of processes.
+    /// Faults, the starts and ends of processes, elections, the records of traffic, and the first write after etcd was
+    /// full.
     pub(super) landmarks: Vec<Place>,
     /// Each of several API servers reports every write: the place of the first report, by that of each later one.
     repeated: BTreeMap<Place, Place>,
-    /// Marks of the script, and the starts of traffic and faults: what can change the load.
-    pub(super) inputs: Vec<Place>,
+    /// The second cause of each record that has one.
+    pub(super) behind: BTreeMap<Place, Place>,
+    /// The member of etcd that has led since before the script, if the trace shows it.
+    pub(super) first_etcd_leader: Option<Agent>,
+    has_etcd_election: bool,
+    /// While etcd is full, the id of the record that has said so last.
+    etcd_alarm: Option<u64>,
     /// For each scan of the cluster autoscaler or Karpenter that orders nodes, a pod that needs them.
     pub(super) orders: BTreeMap<Place, u32>,
-    /// Whether each check of a pod autoscaler that got its metrics found the number of replicas right.
-    pub(super) checks: BTreeMap<Place, bool>,
-    /// The checks of pod autoscalers that were held back by a stabilization window.
-    pub(super) stabilized: BTreeSet<Place>,
-    /// For each end of a pull that waited for that of another pod, the step of its own pod before it.
+    /// For each decision of a pod autoscaler that a stabilization window has held back, the first check that said so.
+    pub(super) stabilized: BTreeMap<Place, Place>,
+    /// In older traces: for each end of a pull whose cause is another pod's pull, the step of its own pod before it.
     pub(super) queued_pulls: BTreeMap<Place, Place>,
     /// For each request, the admission webhooks that were called.
     pub(super) webhooks: BTreeMap<Place, Vec<Arc<str>>>,
@@ -57,7 +69,6 @@ pub struct Log<'a> {
     pub(super) throttled: BTreeMap<Place, (Limit, i64)>,
     /// For each request that has waited for seats, the time. [ns]
     pub(super) queued: BTreeMap<Place, i64>,
-    pub(super) backlogs: Backlogs,
     /// For each revision that no API server has reported, the record of etcd that has applied it.
     unreported: BTreeMap<u64, Place>,
     highest_revision: u64,
@@ -74,6 +85,8 @@ pub(super) struct Entry {
     pub at: i64,
     /// The cause's position, if the log has it.
     pub cause: Option<u32>,
+    /// Why it has no cause; older traces do not say.
+    pub origin: Option<Origin>,
     /// The reconcile, command or other beginning that this record belongs to.
     pub task: u32,
     /// Position in [`Log::objects`].
@@ -100,6 +113,7 @@ pub(super) enum Act {
     Etcd(&'static str),
     Committed(Change),
     Reconcile,
+    Reconciled,
     Schedule(Box<Choice>),
     Pod {
         step: PodStep,
@@ -109,7 +123,15 @@ pub(super) enum Act {
     Mark(Arc<str>),
     Scaling(Box<Scaling>),
     Started,
-    Ended,
+    Ended(Ending),
+    /// The supervisor of a process will start it again after this time. [ns]
+    Restarting(i64),
+    /// A member of etcd starts, stops, takes part in an election or runs out of space.
+    Member(EtcdNote),
+    Wait(Wait),
+    Input(Arc<str>),
+    Rules,
+    Traffic(Box<Passing>),
     Leading,
     /// The record's type.
     Other(&'static str),
@@ -146,13 +168,10 @@ pub(super) struct Object {
     pub eviction: Option<(i64, Arc<str>)>,
     /// Of a pod: the latest step of its kubelet.
     last_step: Option<Place>,
-}
-
-impl Object {
-    /// The event of an eviction comes a little before or after the kubelet acts. [ns]
-    pub fn is_evicted_at(&self, at: i64) -> bool {
-        self.eviction.as_ref().is_some_and(|(evicted, _)| (evicted - at).abs() < WAIT)
-    }
+    /// Of a pod: the restarts of its containers.
+    pub restarts: Vec<Place>,
+    /// Of a pod autoscaler: the first of the checks in a row that a stabilization window holds back.
+    stabilized_since: Option<Place>,
 }
 
 impl<'a> Log<'a> {
@@ -167,15 +186,16 @@ impl<'a> Log<'a> {
             numbers: BTreeMap::new(),
             landmarks: Vec::new(),
             repeated: BTreeMap::new(),
-            inputs: Vec::new(),
+            behind: BTreeMap::new(),
+            first_etcd_leader: None,
+            has_etcd_election: false,
+            etcd_alarm: None,
             orders: BTreeMap::new(),
-            checks: BTreeMap::new(),
-            stabilized: BTreeSet::new(),
+            stabilized: BTreeMap::new(),
             queued_pulls: BTreeMap::new(),
             webhooks: BTreeMap::new(),
             throttled: BTreeMap::new(),
             queued: BTreeMap::new(),
-            backlogs: Backlogs::default(),
             unreported: BTreeMap::new(),
             highest_revision: 0,
             history: None,
@@ -202,36 +222,71 @@ impl<'a> Log<'a> {
             }
             // It may have been restored to an earlier revision.
             (What::Etcd(EtcdNote::Started), _) => self.highest_revision = 0,
+            (What::Etcd(EtcdNote::Leader { .. }), _) => self.has_etcd_election = true,
+            (What::Etcd(EtcdNote::Proposed { .. }), _) if !self.has_etcd_election => {
+                self.first_etcd_leader = Some(record.note.by)
+            }
             _ => {}
         }
-        if matches!(act, Act::FaultBegan(_) | Act::FaultEnded(_) | Act::Started | Act::Ended | Act::Leading) {
+        if matches!(
+            act,
+            Act::FaultBegan(_)
+                | Act::FaultEnded(_)
+                | Act::Started
+                | Act::Ended(_)
+                | Act::Leading
+                | Act::Member(_)
+                | Act::Traffic(_)
+        ) {
             self.landmarks.push(place as Place);
+        }
+        if let Some(second) = self.place(record.behind.0) {
+            self.behind.insert(place as Place, second);
         }
         let cause = self.place(record.cause.0).map(|cause| cause as u32);
         let task = cause.filter(|cause| self.continues(*cause as Place, record.note.by, &act));
         let task = task.map_or(place, |cause| self.entries[cause as usize].task);
         let at = record.at.as_nanos() as i64 - self.zero.as_nanos() as i64;
-        self.entries.push(Entry { id: record.id.0, at, cause, task, object, by: record.note.by, act });
+        self.entries.push(Entry {
+            id: record.id.0,
+            at,
+            cause,
+            origin: record.origin,
+            task,
+            object,
+            by: record.note.by,
+            act,
+        });
+        self.note_space(place as Place);
         self.note_waits(&record.note.what, place as Place);
         if let Some(details) = &record.note.details {
             self.note_limits(details, place as Place);
         }
     }
 
+    /// A full etcd only deletes, so any other write that was requested after the alarm shows that etcd has room again.
+    fn note_space(&mut self, place: Place) {
+        let entry = &self.entries[place];
+        match (&entry.act, self.etcd_alarm.zip(entry.cause)) {
+            (Act::Member(EtcdNote::NoSpace), _) => self.etcd_alarm = Some(entry.id),
+            (Act::Committed(change), Some((alarm, cause))) if *change != Change::Deleted => {
+                let request = self.find_request(cause as Place);
+                if matches!(request.act, Act::Request { .. }) && request.id > alarm {
+                    self.etcd_alarm = None;
+                    self.landmarks.push(place);
+                }
+            }
+            _ => {}
+        }
+    }
+
     fn note_limits(&mut self, details: &RequestDetails, place: Place) {
         let entry = &self.entries[place];
-        let client = self.actor(entry);
         if let Some(throttling) = details.throttling {
-            let limit = Limit::Rate(throttling.qps);
-            let wait = throttling.wait.as_nanos() as i64;
-            self.throttled.insert(place, (limit, wait));
-            self.backlogs.add(client, limit, entry.at - wait, entry.at);
+            self.throttled.insert(place, (Limit::Rate(throttling.qps), throttling.wait.as_nanos() as i64));
         }
         if let (Some(queued), Some(request)) = (details.queued, entry.cause) {
-            let arrived = self.entries[request as Place].at;
-            let wait = queued.as_nanos() as i64;
-            self.queued.insert(request as Place, wait);
-            self.backlogs.add(client, Limit::Seats, arrived, arrived + wait);
+            self.queued.insert(request as Place, queued.as_nanos() as i64);
         }
     }
 
@@ -240,8 +295,9 @@ impl<'a> Log<'a> {
         let entry = &self.entries[place];
         let task = entry.task as Place;
         match (what, entry.object) {
-            (What::Mark { .. } | What::FaultBegan { .. }, _) => self.inputs.push(place),
-            (What::Traffic(traffic), _) if traffic.step == TrafficStep::Begins => self.inputs.push(place),
+            (What::Container(note), Some(pod)) if note.step == ContainerStep::Restarting => {
+                self.objects[pod as usize].restarts.push(place);
+            }
             (What::Event { reason, .. }, Some(pod)) if ["TriggeredScaleUp", "Nominated"].contains(&&**reason) => {
                 self.orders.entry(task).or_insert(pod);
             }
@@ -256,11 +312,13 @@ impl<'a> Log<'a> {
                     self.webhooks.entry(request as Place).or_default().push(call.webhook.clone());
                 }
             }
-            (What::Scaling(scaling), _) => {
-                self.checks.insert(task, scaling.proposed == scaling.current);
-                if matches!(&*scaling.held, "ScaleDownStabilized" | "ScaleUpStabilized") {
-                    self.stabilized.insert(task);
+            (What::Scaling(scaling), Some(autoscaler)) => {
+                let since = &mut self.objects[autoscaler as usize].stabilized_since;
+                if scaling.replicas != scaling.current {
+                    self.stabilized.extend(since.map(|since| (place, since)));
                 }
+                let is_held = matches!(&*scaling.held, "ScaleDownStabilized" | "ScaleUpStabilized");
+                *since = is_held.then_some(since.unwrap_or(place));
             }
             (What::Schedule(attempt), Some(pod)) => {
                 let pod = &mut self.objects[pod as usize];
@@ -331,6 +389,8 @@ impl<'a> Log<'a> {
             obstacles: Vec::new(),
             eviction: None,
             last_step: None,
+            restarts: Vec::new(),
+            stabilized_since: None,
         });
         number
     }
@@ -353,6 +413,21 @@ impl<'a> Log<'a> {
     /// Where the write that a record reports was reported first.
     pub(super) fn first_report(&self, place: Place) -> Place {
         self.repeated.get(&place).copied().unwrap_or(place)
+    }
+
+    /// The records of an instant. [ns]
+    pub(super) fn list_at(&self, at: i64) -> Range<Place> {
+        self.entries.partition_point(|entry| entry.at < at)..self.entries.partition_point(|entry| entry.at <= at)
+    }
+
+    /// Whether the trace has commands or faults, but none of their effects.
+    pub(super) fn has_only_landmarks(&self) -> bool {
+        !self.entries.is_empty() && self.objects.is_empty()
+    }
+
+    /// Whether elections and lost requests may be missing. Even a full trace of etcd alone has no objects.
+    pub(super) fn is_sparse(&self) -> bool {
+        self.has_only_landmarks() && self.first_etcd_leader.is_none() && !self.has_etcd_election
     }
 
     pub(super) fn len(&self) -> usize {
@@ -386,7 +461,7 @@ impl<'a> Log<'a> {
             Agent::ApiServer(_) if self.setup.api_servers < 2 => "API server".to_owned(),
             Agent::Etcd(_) if self.setup.etcd_members < 2 => "etcd".to_owned(),
             Agent::Scheduler(_) if self.setup.schedulers.len() < 2 => "scheduler".to_owned(),
-            Agent::Kubectl(_) | Agent::Etcdctl(_) | Agent::Load(_) => agent.name().to_owned(),
+            Agent::Kubectl(_) | Agent::Etcdctl(_) | Agent::Load(_) | Agent::Traffic(_) => agent.name().to_owned(),
             _ => jsonl::agent_name(self.setup, agent).replace('/', " "),
         }
     }
@@ -403,6 +478,7 @@ fn act(what: &What) -> Act {
         What::Reply { verb, code, .. } => Act::Reply { verb: *verb, code: *code },
         What::Committed { change, .. } => Act::Committed(change.clone()),
         What::Reconcile => Act::Reconcile,
+        What::Reconciled { .. } => Act::Reconciled,
         What::Schedule(scheduling) => {
             let explained = scheduling.explanation.as_ref();
             Act::Schedule(Box::new(Choice {
@@ -417,7 +493,16 @@ fn act(what: &What) -> Act {
         What::Container(note) => Act::Container(note.clone()),
         What::Mark { text } => Act::Mark(text.clone()),
         What::Started => Act::Started,
-        What::Ended { .. } => Act::Ended,
+        What::Ended { how } => Act::Ended(*how),
+        What::Restarting { after } => Act::Restarting(after.as_nanos() as i64),
+        What::Wait(wait) => Act::Wait(*wait),
+        What::Input { text } => Act::Input(text.clone()),
+        What::Rules { .. } => Act::Rules,
+        What::Traffic(passing) => Act::Traffic(passing.clone()),
+        What::Etcd(note @ (EtcdNote::Started | EtcdNote::Stopped | EtcdNote::NoSpace)) => Act::Member(*note),
+        What::Etcd(note @ (EtcdNote::Campaigned { .. } | EtcdNote::Leader { .. } | EtcdNote::LeaderLost { .. })) => {
+            Act::Member(*note)
+        }
         What::Leading => Act::Leading,
         What::Etcd(_) => Act::Etcd(jsonl::what_name(what)),
         _ => Act::Other(jsonl::what_name(what)),

@@ -60,6 +60,7 @@ impl<'a> Log<'a> {
                 id: self.entry(self.len() - 1).id + 1,
                 at: self.entry(applied).at,
                 cause: Some(applied as u32),
+                origin: None,
                 task: self.entry(applied).task,
                 object: Some(number),
                 by: self.find_request(applied).by,
@@ -77,7 +78,7 @@ impl<'a> Log<'a> {
     }
 
     /// The request that has led to a record of etcd.
-    fn find_request(&self, place: Place) -> &Entry {
+    pub(super) fn find_request(&self, place: Place) -> &Entry {
         let mut entry = self.entry(place);
         while let (Act::Etcd(_), Some(cause)) = (&entry.act, entry.cause) {
             entry = self.entry(cause as Place);

@@ -6,8 +6,11 @@ use script::Run;
 use simulation::session::Session;
 use simulation::transcript::{Kind, Transcript};
 use wavetank_engine::objects::json;
+use wavetank_engine::trace::packed::Wanted;
 use wavetank_reports::canvas::{self, Scene};
-use wavetank_reports::player::{self, Chart, Entry, EntryKind, Page};
+use wavetank_reports::drawing::Lessons;
+use wavetank_reports::player::{self, Chains, Chart, Entry, EntryKind, Page};
+use wavetank_reports::story::Log;
 use wavetank_reports::{Theme, from_trace, series};
 
 use crate::charts::{Detailed, Drawings};
@@ -99,12 +102,11 @@ fn entries(run: &Run) -> Vec<Entry> {
 /// The charts that a run has as files, in light and dark.
 fn charts(run: &Run, title: &str, theme: &Theme) -> Result<Vec<Chart>, Diagnostic> {
     let mut charts = Vec::new();
-    let lesson = |lessons: &_| chart("Lesson", theme, |theme| Ok(Drawings::lesson(lessons, false, true, theme)));
     if let Some(detailed) = Detailed::of(run, title).map_err(|error| error.diagnostic())? {
-        charts.push(lesson(detailed.lessons())?);
+        charts.push(draw_lesson(run, detailed.lessons(), theme)?);
         charts.push(chart("Timeline", theme, |theme| detailed.scene(theme).map_err(|error| error.diagnostic()))?);
     } else if let Some(lessons) = Drawings::lessons(run).map_err(Diagnostic::new)? {
-        charts.push(lesson(&lessons)?);
+        charts.push(draw_lesson(run, &lessons, theme)?);
     }
 
     let session = run.session.as_ref();
@@ -118,10 +120,28 @@ fn charts(run: &Run, title: &str, theme: &Theme) -> Result<Vec<Chart>, Diagnosti
     Ok(charts)
 }
 
+/// The default chart, with the causes of its bars.
+fn draw_lesson(run: &Run, lessons: &Lessons, theme: &Theme) -> Result<Chart, Diagnostic> {
+    let light = Drawings::lesson(lessons, false, true, theme);
+    let dark = Drawings::lesson(lessons, false, true, &theme.darkened());
+    let mut chart = join_scenes("Lesson", &light, &dark)?;
+    let Some(session) = &run.session else { return Ok(chart) };
+
+    let history = session.object_history();
+    let mut log = Log::new(session.world().setup(), session.zero()).with_faults(session.known_faults());
+    // A run that has lost a part of its trace warns of that, and still gets its page.
+    if session.each_record(Wanted::All, |record| log.take(record)).is_ok() {
+        chart.chains = Chains::of(&light, &log.with_history(history.as_deref()));
+    }
+    Ok(chart)
+}
+
 fn chart(name: &str, theme: &Theme, draw: impl Fn(&Theme) -> Result<Scene, Diagnostic>) -> Result<Chart, Diagnostic> {
-    let light = draw(theme)?;
-    let dark = draw(&theme.darkened())?;
+    join_scenes(name, &draw(theme)?, &draw(&theme.darkened())?)
+}
+
+fn join_scenes(name: &str, light: &Scene, dark: &Scene) -> Result<Chart, Diagnostic> {
     let svg = |scene: &Scene| canvas::svg(scene).map_err(Diagnostic::new);
     let axis = light.instants.iter().map(|(at, x)| (at / 1_000, *x)).collect();
-    Ok(Chart { name: name.to_owned(), light: svg(&light)?, dark: svg(&dark)?, axis })
+    Ok(Chart { name: name.to_owned(), light: svg(light)?, dark: svg(dark)?, axis, ..Chart::default() })
 }

@@ -6,7 +6,7 @@ use simulation::target::{Target, select_for_story, split_portion};
 use simulation::transcript::Kind;
 use wavetank_engine::trace::packed::Wanted;
 use wavetank_engine::trace::{Record, TraceLevel, What};
-use wavetank_reports::story::{self, Log, Question, Step, Story};
+use wavetank_reports::story::{self, Log, NoStory, Question, Selection, Step, Story};
 
 use super::targets::{choose_one, read_texts};
 use super::{Call, Function, Group, Receiver};
@@ -27,13 +27,17 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         explains the one that reached the state last. A name without a namespace is searched in all namespaces. \
         Without a \
         `state`, `why` explains the object's latest state, or the latest rollout of a Deployment, StatefulSet or \
-        DaemonSet. Returns a map:\n\n\
+        DaemonSet.\n\n\
+        For a component such as `\"etcd\"`, `why` explains its last outage, and for `\"traffic/web\"` each burst of \
+        lost requests. If there was none, `steps` is empty. Returns a map:\n\n\
         | field | value |\n\
         |---|---|\n\
         | `object`, `namespace`, `state` | the object and the state that are explained |\n\
         | `at`, `took` | when the object reached the state, and how long that took, in seconds |\n\
         | `steps` | a list of the steps. Each has `at`, `took`, `component`, `text`, and `share`, its percentage of \
-        the total time |",
+        the total time |\n\
+        | `ended` | when an outage or a burst ended, in seconds; otherwise `()` |\n\
+        | `earlier` | for traffic, whose map describes the last burst: such maps of up to nine earlier bursts |",
     example: "let story = why(`pod/${pods()[0].name}`, \"Scheduled\");\n\
         expect(story.took < 1.0, \"the pod was scheduled quickly\");",
     receiver: Receiver::Cluster,
@@ -42,10 +46,9 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
 }];
 
 fn why(call: &Call<'_>) -> Fallible<Dynamic> {
-    let mut selections = Vec::new();
-    for target in read_targets(call)? {
-        selections.push(select_for_story(&target).map_err(Problem::of)?);
-    }
+    // The name of a component need not be a valid target, so an error counts only if there is no such component.
+    let selections = read_selections(call);
+    let name = call.arg(0)?.to_string();
     let state = if call.args.len() > 1 { Some(call.text(1, "state")?) } else { None };
     let mut host = borrow(call.host);
     let session = host.session()?;
@@ -58,15 +61,30 @@ fn why(call: &Call<'_>) -> Fallible<Dynamic> {
     let read = each_record_of_stored(session, |record| log.take(record));
     read.map_err(|error| Problem::new(format!("the trace cannot be read: {error}")))?;
     let log = log.with_history(history.as_deref());
-    let question = Question { state: state.as_deref(), ..Question::default() };
-    let story = story::explain_last(&log, &selections, &question).map_err(|problem| match problem.hint {
-        Some(hint) => Problem::new(problem.message).hint(hint),
-        None => Problem::new(problem.message),
-    })?;
+    let question = Question { object: &name, state: state.as_deref(), ..Question::default() };
+    let story = match Story::find_beyond_objects(&log, &question).map_err(to_problem)? {
+        Some(story) => story,
+        None => story::explain_last(&log, &selections?, &question).map_err(to_problem)?,
+    };
     drop(log);
     let map = to_map(&story);
     host.say(Kind::Output, story::text(&story).trim_end_matches('\n'))?;
     Ok(map.into())
+}
+
+fn to_problem(problem: NoStory) -> Problem {
+    match problem.hint {
+        Some(hint) => Problem::new(problem.message).hint(hint),
+        None => Problem::new(problem.message),
+    }
+}
+
+fn read_selections(call: &Call<'_>) -> Fallible<Vec<Selection>> {
+    let mut selections = Vec::new();
+    for target in read_targets(call)? {
+        selections.push(select_for_story(&target).map_err(Problem::of)?);
+    }
+    Ok(selections)
 }
 
 fn read_targets(call: &Call<'_>) -> Fallible<Vec<Target>> {
@@ -113,13 +131,15 @@ fn revision(record: &Record) -> Option<u64> {
 
 fn to_map(story: &Story) -> Map {
     let steps = story.steps.iter().map(|step| Dynamic::from(step_map(step)));
-    let fields: [(&str, Dynamic); 6] = [
+    let fields: [(&str, Dynamic); 8] = [
         ("object", story.object.clone().into()),
         ("namespace", story.namespace.clone().into()),
         ("state", story.state.clone().into()),
         ("at", (story.at as f64 / 1e9).into()),
         ("took", (story.took as f64 / 1e9).into()),
         ("steps", steps.collect::<Array>().into()),
+        ("ended", story.ended.map_or(Dynamic::UNIT, |ended| (ended as f64 / 1e9).into())),
+        ("earlier", story.earlier.iter().map(|earlier| Dynamic::from(to_map(earlier))).collect::<Array>().into()),
     ];
     fields.into_iter().map(|(name, value)| (name.into(), value)).collect()
 }

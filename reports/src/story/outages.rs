@@ -1,0 +1,248 @@
+//! The outages of a component, and the story of one of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use etcd::EtcdNote;
+use go::humanize::counted;
+use protocol::client::Agent;
+use protocol::process::Ending;
+use trace_file::jsonl::agent_name;
+
+use super::components::Component;
+use super::error::NoStory;
+use super::log::{Act, Log, Place};
+use super::steps::WAIT;
+use super::text::instant;
+use super::{Question, Story};
+use crate::duration::short;
+
+/// How many outages the note of a story lists.
+const LISTED: usize = 6;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum ComponentState {
+    Down,
+    NoLeader,
+    /// etcd's database has reached its quota.
+    Full,
+    /// A fault such as a hang or a partition strikes a running process.
+    Disturbed,
+    Started,
+    Leading,
+}
+
+impl ComponentState {
+    const NAMES: [(ComponentState, &str); 6] = [
+        (ComponentState::Down, "Down"),
+        (ComponentState::NoLeader, "NoLeader"),
+        (ComponentState::Full, "Full"),
+        (ComponentState::Disturbed, "Disturbed"),
+        (ComponentState::Started, "Started"),
+        (ComponentState::Leading, "Leading"),
+    ];
+
+    fn read(text: &str) -> Result<Self, NoStory> {
+        match Self::NAMES.into_iter().find(|(_, name)| name.eq_ignore_ascii_case(text)) {
+            Some((state, _)) => Ok(state),
+            None => Err(NoStory::new(format!("a component has no state {text:?}"))
+                .with_hint(format!("its states are {}", Self::NAMES.map(|(_, name)| name).join(", ")))),
+        }
+    }
+
+    fn as_str(self) -> &'static str {
+        Self::NAMES[self as usize].1
+    }
+}
+
+/// An outage of a component, or a step of its recovery.
+#[derive(Clone, Debug)]
+pub(super) struct Episode {
+    /// The component, or one of its processes.
+    subject: String,
+    state: ComponentState,
+    pub began: Place,
+    ended: Option<Place>,
+}
+
+/// The story of a component's last outage, or of the one that the question chooses.
+pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<'_>) -> Result<Story, NoStory> {
+    let name = &component.name;
+    let state = question.state.map(ComponentState::read).transpose()?;
+    let mut episodes = list_episodes(log, component);
+    episodes.retain(|episode| state.map_or(episode.is_outage(), |state| episode.state == state));
+
+    let count = episodes.len();
+    let nth = question.nth.unwrap_or(count);
+    let Some(episode) = nth.checked_sub(1).and_then(|place| episodes.get(place)) else {
+        return Err(NoStory::new(match (state.map(ComponentState::as_str), count) {
+            (None, 0) => return Story::of_absence(log, name, "outage"),
+            (None, _) => format!("{name} had {}; count from 1", counted(count, "outage")),
+            (Some(state), 0) => format!("the trace does not show that {name} reached the state {state}"),
+            (Some(state), _) => format!("{name} reached the state {state} {}; count from 1", counted(count, "time")),
+        }));
+    };
+
+    let mut story = episode.explain(log, question.all);
+    if count > 1 {
+        story.choices.push(format!("This is number {nth} of {count}. Choose another with --nth:"));
+        let first = nth.saturating_sub(LISTED / 2).min(count.saturating_sub(LISTED));
+        for (place, other) in episodes.iter().enumerate().skip(first).take(LISTED) {
+            story.choices.push(format!("{:>3}  {}", place + 1, other.describe(log)));
+        }
+    }
+    Ok(story)
+}
+
+impl Episode {
+    pub fn is_outage(&self) -> bool {
+        !matches!(self.state, ComponentState::Started | ComponentState::Leading)
+    }
+
+    pub fn is_about_leadership(&self) -> bool {
+        matches!(self.state, ComponentState::NoLeader | ComponentState::Leading)
+    }
+
+    pub fn explain(&self, log: &Log<'_>, all: bool) -> Story {
+        Story {
+            headline: self.describe(log),
+            ended: self.ended.map(|place| log.entry(place).at),
+            ..Story::new(&self.subject, "", self.state.as_str()).with_chain(log, self.began, all)
+        }
+    }
+
+    /// `etcd had no leader from 6.120s for 31s`.
+    fn describe(&self, log: &Log<'_>) -> String {
+        let subject = &self.subject;
+        let first = log.entry(self.began);
+        let at = instant(first.at);
+        let period = match self.ended {
+            Some(end) => format!("from {at} for {}", short(log.entry(end).at.abs_diff(first.at))),
+            None => format!("from {at} on"),
+        };
+        match (self.state, &first.act) {
+            (_, Act::FaultBegan(fault)) => format!("{subject} had the fault \"{fault}\" {period}"),
+            (_, Act::Ended(Ending::LeaseLost)) if self.ended.is_some_and(|end| log.entry(end).at == first.at) => {
+                format!("{subject} lost its lease at {at}, and was restarted at once")
+            }
+            (_, Act::Ended(Ending::LeaseLost)) => format!("{subject} lost its lease, and was down {period}"),
+            (ComponentState::Down | ComponentState::Disturbed, _) => format!("{subject} was down {period}"),
+            (ComponentState::NoLeader, _) => format!("{subject} had no leader {period}"),
+            (ComponentState::Full, _) => format!("{subject} had a full database, and stored no object {period}"),
+            (ComponentState::Started, _) => format!("{subject} started at {at}"),
+            (ComponentState::Leading, _) => format!("{subject} became the leader at {at}"),
+        }
+    }
+}
+
+/// In the order in which they began.
+pub(super) fn list_episodes(log: &Log<'_>, component: &Component) -> Vec<Episode> {
+    let mut reader = Reader {
+        log,
+        component,
+        episodes: Vec::new(),
+        open: BTreeMap::new(),
+        leader: log.first_etcd_leader,
+        leaderless: BTreeSet::new(),
+    };
+    for place in &log.landmarks {
+        reader.take(*place);
+    }
+    // The members give up a silent leader just before they elect the next. The outage is the silence before that.
+    reader.episodes.retain(|episode| {
+        let first = log.entry(episode.began);
+        let is_brief = episode.ended.is_some_and(|end| log.entry(end).at - first.at < WAIT);
+        !(is_brief && matches!(first.act, Act::Member(EtcdNote::LeaderLost { .. })))
+    });
+    reader.episodes
+}
+
+struct Reader<'a> {
+    log: &'a Log<'a>,
+    component: &'a Component,
+    episodes: Vec<Episode>,
+    /// The positions of the outages that go on, by their state and their subject or fault.
+    open: BTreeMap<(ComponentState, String), usize>,
+    /// The last known leader of etcd.
+    leader: Option<Agent>,
+    /// The members of etcd that are down or know no leader.
+    leaderless: BTreeSet<Agent>,
+}
+
+impl Reader<'_> {
+    fn take(&mut self, place: Place) {
+        let log = self.log;
+        let component = self.component;
+        match &log.entry(place).act {
+            Act::FaultBegan(label) if component.is_disturbed_by(&log.faults.get(label, log.setup), log.setup) => {
+                self.open.insert((ComponentState::Disturbed, label.to_string()), self.episodes.len());
+                self.add(ComponentState::Disturbed, &component.name, place);
+            }
+            Act::FaultEnded(label) => self.end(ComponentState::Disturbed, label, place),
+            Act::Committed(_) => self.end(ComponentState::Full, "etcd", place),
+            _ if component.contains(log.entry(place).by) => self.take_own(place),
+            _ => {}
+        }
+    }
+
+    fn take_own(&mut self, place: Place) {
+        let entry = self.log.entry(place);
+        let process = agent_name(self.log.setup, entry.by);
+        match entry.act {
+            Act::Ended(_) | Act::Member(EtcdNote::Stopped) => self.begin(ComponentState::Down, &process, place),
+            Act::Started | Act::Member(EtcdNote::Started) => {
+                self.end(ComponentState::Down, &process, place);
+                self.add(ComponentState::Started, &process, place);
+            }
+            Act::Leading => self.add(ComponentState::Leading, &process, place),
+            Act::Member(EtcdNote::Leader { member, .. }) if Agent::Etcd(member) == entry.by => {
+                self.add(ComponentState::Leading, &process, place);
+            }
+            Act::Member(EtcdNote::NoSpace) => self.begin(ComponentState::Full, "etcd", place),
+            _ => {}
+        }
+        if let Act::Member(note) = entry.act
+            && self.log.setup.etcd_members > 1
+            && !self.log.is_sparse()
+        {
+            self.follow_leader(entry.by, note, place);
+        }
+    }
+
+    fn follow_leader(&mut self, by: Agent, note: EtcdNote, place: Place) {
+        let component = self.component;
+        match note {
+            EtcdNote::Leader { member, .. } => {
+                self.leader = Some(Agent::Etcd(member));
+                self.leaderless.remove(&by);
+                self.end(ComponentState::NoLeader, &component.name, place);
+            }
+            EtcdNote::Stopped | EtcdNote::LeaderLost { .. } if component.is_whole => {
+                self.leaderless.insert(by);
+                // A leader that hangs, or that the trace does not name, is lost once a majority has given it up.
+                if self.leader == Some(by) || 2 * self.leaderless.len() > usize::from(self.log.setup.etcd_members) {
+                    self.begin(ComponentState::NoLeader, &component.name, place);
+                }
+            }
+            EtcdNote::LeaderLost { .. } => self.begin(ComponentState::NoLeader, &component.name, place),
+            _ => {}
+        }
+    }
+
+    fn add(&mut self, state: ComponentState, subject: &str, began: Place) {
+        self.episodes.push(Episode { subject: subject.to_owned(), state, began, ended: None });
+    }
+
+    /// Begins an outage, unless the same one goes on.
+    fn begin(&mut self, state: ComponentState, subject: &str, place: Place) {
+        let next = self.episodes.len();
+        if *self.open.entry((state, subject.to_owned())).or_insert(next) == next {
+            self.add(state, subject, place);
+        }
+    }
+
+    fn end(&mut self, state: ComponentState, key: &str, place: Place) {
+        if let Some(position) = self.open.remove(&(state, key.to_owned())) {
+            self.episodes[position].ended = Some(place);
+        }
+    }
+}
