@@ -330,7 +330,7 @@ fn address_holds_the_instant(browser: &mut Browser, _: &Run) {
 const ANSWER: &str = "document.querySelector('.answer').textContent";
 
 fn click_shows_the_answer_of_why(browser: &mut Browser, run: &Run) {
-    let printed = Vec::from_iter(run.transcript.entries().iter().map(|entry| &*entry.text)).join("\n");
+    let printed = Vec::from_iter(run.transcript.entries().map(|entry| entry.text.to_string())).join("\n");
     browser.wait_for("document.querySelector('.spot') !== null");
     for title in ["traffic/web lost", "NotReady"] {
         let middle = browser.eval(&format!(
