@@ -9,6 +9,8 @@ summary=
 notes=
 logs=$(mktemp -d)
 declare -A running=()
+# One line for each long check that is due: when it last passed, its checksum and its name.
+due=()
 
 finish() {
   for group in "${running[@]}"; do kill -- -"$group" 2> /dev/null || true; done
@@ -48,7 +50,7 @@ wait_for() {
   return "$code"
 }
 
-# long_check NAME 'PATH...' COMMAND...: a step that runs unless it has passed with these files. A missing path is an error.
+# long_check NAME 'PATH...' COMMAND...: plans a step, unless it has passed with these files. A missing path is an error.
 long_check() {
   local name=$1
   local paths
@@ -60,19 +62,33 @@ long_check() {
     find "${paths[@]}" -name node_modules -prune -o -type f -print0 | LC_ALL=C sort -z | xargs -0r sha256sum
   } | sha256sum)
 
-  if [ -z "${WAVETANK_CI_ALL:-}" ]; then
-    if [ "$(cat "$passed/$name" 2> /dev/null)" = "$checksum" ]; then
-      note "Left out: $name, whose files have not changed since it passed; --all runs it"
-      return
-    fi
-    if [ "$SECONDS" -gt "$latest_start_seconds" ]; then
-      note "Left out: $name, which is DUE, for lack of time; the next run has it"
-      return
-    fi
+  if [ -z "${WAVETANK_CI_ALL:-}" ] && [ "$(cat "$passed/$name" 2> /dev/null)" = "$checksum" ]; then
+    note "Left out: $name, whose files have not changed since it passed; --all runs it"
+    return
   fi
+  printf '%s\0' "$@" > "$logs/$name.command"
+  due+=("$(date -r "$passed/$name" +%s 2> /dev/null || echo 0):$checksum:$name")
+}
 
+# Runs the planned long checks, beginning with the one that has waited longest. On a new machine none has ever passed.
+# Their checksums then decide, so that the same checks are not always the last.
+run_long_checks() {
+  local ordered
+  local line
+  local checksum
+  local name
+  local words
+  mapfile -t ordered < <(printf '%s\n' "${due[@]}" | LC_ALL=C sort -n | grep .)
   mkdir -p "$passed"
-  rm -f "$passed/$name"
-  step "$@"
-  echo "$checksum" > "$passed/$name"
+  for line in "${ordered[@]}"; do
+    IFS=: read -r _ checksum name <<< "$line"
+    if [ -z "${WAVETANK_CI_ALL:-}" ] && [ "$SECONDS" -gt "$latest_start_seconds" ]; then
+      note "Left out: $name, which is DUE, for lack of time; the next run has it"
+      continue
+    fi
+    mapfile -d '' words < "$logs/$name.command"
+    rm -f "$passed/$name"
+    step "${words[@]}"
+    echo "$checksum" > "$passed/$name"
+  done
 }

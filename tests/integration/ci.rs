@@ -10,6 +10,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 source .ci/steps.sh
 long_check slow 'slow' grep -q right slow/own other
+long_check later 'slow' true
+run_long_checks
 "#;
 
 /// A repository in `checkout` on which CI has passed once, with its kept folder in `kept`.
@@ -73,6 +75,16 @@ fn a_long_check_runs_when_its_files_change_and_until_it_passes() {
     assert!(project.shell("! .ci/run --all").contains("FAILED"));
     assert!(project.shell("! .ci/run").contains("FAILED"));
     assert!(project.shell("echo right > other; git mv slow moved; ! .ci/run").contains("No such file"));
+}
+
+#[test]
+#[ignore = "needs flock"]
+fn the_long_check_that_has_waited_longest_runs_first() {
+    let project = Project::new();
+    for (oldest, order) in [("later", "true\ngrep\n"), ("slow", "grep\ntrue\n")] {
+        project.shell(&format!("touch -d 2001-01-01 ../kept/target/passed/{oldest}; echo {oldest} > slow/own"));
+        assert_eq!(project.shell(".ci/run | grep '^==' | cut -d' ' -f2"), order);
+    }
 }
 
 #[test]
