@@ -8,7 +8,7 @@
 //!
 //! * [`account`] – what happened in a run, over time and with reasons. All other reports take their numbers from it.
 //! * `history` – every version of every object, and the table that follows pods through a trace.
-//! * [`drawing`] – the default chart: what a run shows, with a title that states it.
+//! * [`drawing`] – the default chart and the summary of a run.
 //! * `chart` – the model and the renderer of everything with a time axis.
 //! * `diagram` – the same for figures without one: nested boxes, graphs, grids and sequence diagrams.
 //! * `object_graph` – objects and their references as such a graph.

@@ -1,4 +1,4 @@
-//! The default chart of a run: its title states what happened, and it fits its place without clutter.
+//! The default chart of a run: it states what happened, and it fits its place without clutter.
 
 use std::path::Path;
 
@@ -36,8 +36,12 @@ pub fn check(path: &Path, run: &Run) -> String {
         assert!(scene.title.contains(' ') && !scene.title.starts_with(name), "{name}: {}", scene.title);
         is_tidy(scene, *size, name);
     }
-    let heading = scenes[0].1.description.split(" Simulated time").next().unwrap_or_default();
-    format!("{name}: {heading}\n")
+    format!("{name}: {}\n", read_summary(&scenes[0].1))
+}
+
+/// The title and the statements with which the alternative text begins, each in a line.
+fn read_summary(scene: &Scene) -> String {
+    scene.description.split(" Simulated time").next().unwrap().replace(" · ", ". ").replace(". ", ".\n    ")
 }
 
 fn is_tidy(scene: &Scene, size: Size, name: &str) {
@@ -51,122 +55,67 @@ fn is_tidy(scene: &Scene, size: Size, name: &str) {
         }
     }
     // The legend follows the last label of the time axis.
-    let legend = boxes.iter().rev().take_while(|(text, _)| !text.starts_with(|first: char| first.is_ascii_digit()));
+    let legend = boxes
+        .iter()
+        .rev()
+        .filter(|(text, _)| !text.starts_with("0s is"))
+        .take_while(|(text, _)| !text.starts_with(|first: char| first.is_ascii_digit()));
     assert!(legend.count() <= 8, "{name}, {size:?}: {:?}", texts(scene));
 }
 
-#[test]
-fn the_title_says_what_came_of_a_command_or_a_fault() {
-    for (then, title) in [
-        (r#"kubectl("set image deployment/web nginx=nginx:1.26"); run_for("30s");"#, "3 replicas of web updated "),
-        (
-            r#"kubectl("set image deployment/web nginx=nginx:does-not-exist"); run_for("1m");"#,
-            "1 pod of web cannot pull",
-        ),
-        (r#"kubectl("drain worker-1 --ignore-daemonsets"); run_for("5s");"#, "Draining worker-1 evicts 1 pod in "),
-        (r#"crash("kubelet/worker-1"); run_for("90s");"#, "kubelet worker-1 down: NotReady after "),
-        (r#"kubectl("create job bad --image=busybox -- false"); run_for("20s");"#, "2 pods of bad failed within "),
-        (r#"kubectl("run a --image=busybox -- false"); run_for("1m");"#, "Containers of a restarted "),
-        (r#"run_for("20s"); disk("etcd-0", #{ fsync: "80ms" }); run_for("30s");"#, "The median write takes up to "),
-    ] {
-        let scene = draw(&run(&format!("{WEB}{then}")), &Request::default());
-        assert!(scene.title.starts_with(title), "{then}: {}", scene.title);
-        is_tidy(&scene, Size::Slide, then);
-    }
-}
+const ACTIONS: [&str; 21] = [
+    r#"kubectl("set image deployment/web nginx=nginx:1.26"); run_for("30s");"#,
+    r#"kubectl("set image deployment/web nginx=nginx:does-not-exist"); run_for("1m");"#,
+    r#"kubectl("drain worker-1 --ignore-daemonsets"); run_for("5s");"#,
+    r#"crash("kubelet/worker-1"); run_for("90s");"#,
+    r#"kubectl("create job bad --image=busybox -- false"); run_for("20s");"#,
+    r#"kubectl("run a --image=busybox -- false"); run_for("1m");"#,
+    r#"run_for("20s"); disk("etcd-0", #{ fsync: "80ms" }); run_for("30s");"#,
+    r#"kubectl("set image deployment/web nginx=nginx:1.26"); kubectl("annotate deployment web a=b");
+    run_for("30s");"#,
+    r#"kubectl("set image deployment/web nginx=nginx:does-not-exist"); run_for("1m");
+    kubectl("rollout undo deployment/web"); run_for("5s");"#,
+    r#"registry_lacks("nginx:9"); kubectl("set image deployment/web nginx=nginx:9"); run_for("1m");"#,
+    r#"kubectl("taint node worker-1 a=b:NoExecute"); run_for("10s");"#,
+    r#"mark("orphan"); kubectl("delete deployment web --cascade=orphan"); run_for("20s");
+    kubectl("delete replicaset --all"); run_for("5s");"#,
+    r#"crash("kube-controller-manager"); kubectl("scale deployment web --replicas=0"); run_for("30s");"#,
+    r#"slow_cpu("kube-apiserver", 2); let code = kubectl("get pod missing").code; run_for("2s");"#,
+    r#"let down = crash("kube-scheduler");
+    kubectl(`run big --image=nginx --overrides='{"spec":{"nodeSelector":{"a":"b"}}}'`); down.end();
+    run_for("2m");"#,
+    r#"kubectl("cordon worker-1"); crash("node/worker-1"); kubectl("scale deployment web --replicas=6");
+    run_for("2m");"#,
+    r#"kubectl("create namespace b");
+    kubectl("create deployment web -n b --image=busybox --replicas=3"); run_for("1m");"#,
+    r#"kubectl(`run p --image=nginx --overrides='{"spec":{"volumes":[{"name":"d",
+    "configMap":{"name":"d"}}],"containers":[{"name":"p","image":"nginx","volumeMounts":[{"name":"d",
+    "mountPath":"/d"}]}]}}'`); run_for("30s");"#,
+    r#"kubectl("create priorityclass high --value=9");
+    kubectl("set resources deployment web --requests=cpu=2"); run_for("1m");
+    kubectl(`run vip --image=nginx --overrides='{"spec":{"priorityClassName":"high",
+    "nodeSelector":{"kubernetes.io/hostname":"worker-1"},"containers":[{"name":"vip","image":"nginx",
+    "resources":{"requests":{"cpu":"4"}}}]}}'`); run_for("10s");"#,
+    r#"apply(`{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"db"},
+    "spec":{"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":{"a":"b"}},
+    "spec":{"containers":[{"name":"db","image":"nginx:1.25"}]}}}}`); run_for("10s"); mark("delete");
+    kubectl("delete pod db-0"); run_for("10s");"#,
+    r#"kubectl("expose deployment web --port=80"); run_for("5s"); traffic("service/web",
+    #{ rps: 200 });
+    kubectl("create configmap c"); run_for("1m"); kill_container("app=web"); run_for("30s");"#,
+];
 
 #[test]
-fn the_title_names_the_real_cause_and_counts_each_pod_once() {
-    for (then, start, end) in [
-        (
-            r#"kubectl("set image deployment/web nginx=nginx:1.26"); kubectl("annotate deployment web a=b");
-            run_for("30s");"#,
-            "3 replicas of web updated ",
-            " after kubectl set image",
-        ),
-        (
-            r#"kubectl("set image deployment/web nginx=nginx:does-not-exist"); run_for("1m");
-            kubectl("rollout undo deployment/web"); run_for("5s");"#,
-            "1 pod of web cannot pull the image for ",
-            ", until kubectl rollout undo",
-        ),
-        (
-            r#"registry_lacks("nginx:9"); kubectl("set image deployment/web nginx=nginx:9"); run_for("1m");"#,
-            "1 pod of web cannot pull the image after kubectl set image",
-            "3 others stay ready",
-        ),
-        (r#"kubectl("taint node worker-1 a=b:NoExecute"); run_for("10s");"#, "A taint on worker-1 evicts 1 pod", ""),
-        (
-            r#"mark("orphan"); kubectl("delete deployment web --cascade=orphan"); run_for("20s");
-            kubectl("delete replicaset --all"); run_for("5s");"#,
-            "Orphan",
-            "",
-        ),
-        (
-            r#"crash("kube-controller-manager"); kubectl("scale deployment web --replicas=0"); run_for("30s");"#,
-            "Controller manager down: web keeps 3 pods instead of 0",
-            "",
-        ),
-        (
-            r#"slow_cpu("kube-apiserver", 2); let code = kubectl("get pod missing").code; run_for("2s");"#,
-            "Slow CPU of kube-apiserver",
-            ": 3 pods stay ready",
-        ),
-        (
-            r#"let down = crash("kube-scheduler");
-            kubectl(`run big --image=nginx --overrides='{"spec":{"nodeSelector":{"a":"b"}}}'`); down.end();
-            run_for("2m");"#,
-            "After its restart, the scheduler waits",
-            "",
-        ),
-        (
-            r#"kubectl("cordon worker-1"); crash("node/worker-1"); kubectl("scale deployment web --replicas=6");
-            run_for("2m");"#,
-            "worker-1 loses power: NotReady after ",
-            "1 pod not replaced after 2 min",
-        ),
-        (
-            r#"kubectl("create namespace b");
-            kubectl("create deployment web -n b --image=busybox --replicas=3"); run_for("1m");"#,
-            "Containers of b/web restarted ",
-            "those of default/web never",
-        ),
-        (
-            r#"kubectl(`run p --image=nginx --overrides='{"spec":{"volumes":[{"name":"d",
-            "configMap":{"name":"d"}}],"containers":[{"name":"p","image":"nginx","volumeMounts":[{"name":"d",
-            "mountPath":"/d"}]}]}}'`); run_for("30s");"#,
-            "Pod p cannot mount a volume",
-            "",
-        ),
-        (
-            r#"kubectl("create priorityclass high --value=9");
-            kubectl("set resources deployment web --requests=cpu=2"); run_for("1m");
-            kubectl(`run vip --image=nginx --overrides='{"spec":{"priorityClassName":"high",
-            "nodeSelector":{"kubernetes.io/hostname":"worker-1"},"containers":[{"name":"vip","image":"nginx",
-            "resources":{"requests":{"cpu":"4"}}}]}}'`); run_for("10s");"#,
-            "1 pod of web preempted",
-            "",
-        ),
-        (
-            r#"apply(`{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"db"},
-            "spec":{"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":{"a":"b"}},
-            "spec":{"containers":[{"name":"db","image":"nginx:1.25"}]}}}}`); run_for("10s"); mark("delete");
-            kubectl("delete pod db-0"); run_for("10s");"#,
-            "The deleted pod of db is replaced",
-            "",
-        ),
-        (
-            r#"kubectl("expose deployment web --port=80"); run_for("5s"); traffic("service/web",
-            #{ rps: 200 });
-            kubectl("create configmap c"); run_for("1m"); kill_container("app=web"); run_for("30s");"#,
-            "",
-            "s: containers restart (exit code 137)",
-        ),
-    ] {
-        let scene = draw(&run(&format!("{WEB}{then}")), &Request::default());
-        assert!(scene.title.starts_with(start) && scene.title.ends_with(end), "{then}: {}", scene.title);
-        is_tidy(&scene, Size::Slide, then);
+fn the_alternative_text_says_what_came_of_a_command_or_a_fault() {
+    let mut answers = String::new();
+    for action in ACTIONS {
+        let scene = draw(&run(&format!("{WEB}{action}")), &Request::default());
+        is_tidy(&scene, Size::Slide, action);
+        answers += &format!("# {}\n{}\n\n", action.lines().next().unwrap(), read_summary(&scene));
     }
+    insta::with_settings!({ snapshot_path => "../snapshots/lab", prepend_module_to_snapshot => false }, {
+        insta::assert_snapshot!("actions", answers);
+    });
 }
 
 #[test]
@@ -177,14 +126,14 @@ fn a_fault_at_the_end_of_a_period_is_not_counted_in_it() {
     ));
     let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
     let finding = sections.finding(0, 40 * SECOND).unwrap_or_default();
-    assert!(finding.ends_with("3 others stay ready"), "{finding}");
+    assert!(finding.contains("unable to pull") && !finding.contains("short of"), "{finding}");
 }
 
 #[test]
 fn a_run_that_ends_at_the_change_it_waited_for_has_that_change() {
     let run = run(r#"cluster(); kubectl("run a --image=nginx"); run_until(|| get("pod", "a").ready, "1m");"#);
-    let title = draw(&run, &Request::default()).title;
-    assert!(title.starts_with("Pod a ready "), "{title}");
+    let text = draw(&run, &Request::default()).description;
+    assert!(text.contains("kubectl run led to the new pod a, which was ready "), "{text}");
 }
 
 #[test]
@@ -195,12 +144,12 @@ fn a_section_is_about_its_own_commands_and_one_that_only_reads_has_no_chart() {
     ));
     let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
     let finding = |from, to| sections.finding(from * SECOND, to * SECOND).unwrap_or_default();
-    assert!(finding(0, 10).starts_with("3 replicas of web ready "), "{}", finding(0, 10));
-    assert!(finding(10, 20).ends_with(" after kubectl scale"), "{}", finding(10, 20));
+    assert!(finding(0, 10).starts_with("kubectl create deployment/web led to "), "{}", finding(0, 10));
+    assert!(finding(10, 20).contains("(3 of 5 at the lowest)"), "{}", finding(10, 20));
     assert_eq!([finding(20, 30), finding(12, 12), finding(40, 50)], ["", "", ""]);
     for size in Size::ALL {
         let scene = sections.scene(10 * SECOND, 20 * SECOND, size, &Theme::dark()).expect("a chart");
-        assert!(scene.description.starts_with(&finding(10, 20)));
+        assert!(scene.description.contains(&finding(10, 20)));
         is_tidy(&scene, size, "scale");
     }
     assert!(texts(&sections.whole(Size::Slide, &Theme::light())).contains(&"more"));
@@ -215,12 +164,11 @@ fn a_section_that_only_reads_while_a_fault_lasts_has_no_chart() {
 }
 
 #[test]
-fn of_many_pods_those_that_an_expectation_names_keep_their_row() {
-    let run = run(r#"cluster(); for n in 0..30 { kubectl(`run p${n} --image=nginx`); } run_for("20s");
-        expect(get("pod", "p27").ready, "p27 is ready");"#);
+fn pods_without_room_for_a_row_are_counted() {
+    let run = run(r#"cluster(); for n in 0..30 { kubectl(`run p${n} --image=nginx`); } run_for("20s");"#);
     let scene = draw(&run, &Request::default());
     assert!(
-        texts(&scene).contains(&"p27") && texts(&scene).iter().any(|text| text.contains("other")),
+        texts(&scene).contains(&"p0") && texts(&scene).iter().any(|text| text.contains("other")),
         "{:?}",
         texts(&scene)
     );

@@ -10,6 +10,9 @@ use super::{Nanos, Steps};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Details {
+    /// A lesson's first heading, a script's first comment, or the name of the file. Older runs have none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub title: String,
     pub pods: Vec<Pod>,
     /// By node: its rules show the endpoints as they were at this instant. `None`: no longer known.
     pub rules: BTreeMap<String, Steps<Option<Nanos>>>,

@@ -32,6 +32,13 @@ impl<T> Steps<T> {
         }
     }
 
+    /// Like `set`, but keeps an earlier value of the same instant.
+    #[doc(hidden)]
+    pub fn append(&mut self, at: Nanos, value: T) {
+        debug_assert!(self.0.last().is_none_or(|last| last.0 <= at), "time does not go back");
+        self.0.push((at, value));
+    }
+
     /// Makes the last value the only one.
     #[doc(hidden)]
     pub fn keep_last(&mut self) {

@@ -12,7 +12,7 @@ use super::pen::{Pen, SMALL};
 use super::shape::{Form, Paint, Shape};
 use super::svg::{Element, element, hex};
 use super::words;
-use crate::font::{FAMILIES, Fonts};
+use crate::font::{FAMILIES, Fonts, Weight};
 use crate::meanings::PodState;
 use crate::theme::{Theme, Translator, Words};
 
@@ -72,7 +72,7 @@ fn shape(shape: &Shape, themes: &[Theme; 2], fonts: &Fonts) -> Value {
 fn split_at_names<'a>(text: &'a str, fonts: &Fonts) -> Vec<&'a str> {
     let mut pieces = Vec::new();
     let mut end = 0;
-    for name in fonts.find_names(text) {
+    for name in fonts.find_names(text, Weight::Regular) {
         pieces.push(&text[end..name.start]);
         end = name.end;
         pieces.push(&text[name]);

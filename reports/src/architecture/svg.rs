@@ -144,7 +144,7 @@ impl Document<'_> {
                 "<g fill=\"{}\">{outlines}</g><text{attributes} fill-opacity=\"0\">{content}</text>",
                 hex(color)
             ),
-            None => format!("<text{attributes}>{}</text>", mark_names(&text.content, &self.theme.fonts)),
+            None => format!("<text{attributes}>{}</text>", mark_names(&text, &self.theme.fonts)),
         }
     }
 

@@ -152,15 +152,15 @@ fn text(text: &Text, class: &Class, fonts: &Fonts, glyphs: &mut Glyphs) -> Strin
         number(text.x),
         number(text.baseline),
         number(text.size),
-        if outlines.is_empty() { mark_names(&text.content, fonts) } else { escaped(&text.content) }
+        if outlines.is_empty() { mark_names(text, fonts) } else { escaped(&text.content) }
     )
 }
 
 /// The content of a text element that the reader's fonts draw.
-pub(crate) fn mark_names(text: &str, fonts: &Fonts) -> String {
+pub(crate) fn mark_names(Text { content: text, weight, .. }: &Text, fonts: &Fonts) -> String {
     let mut markup = String::new();
     let mut end = 0;
-    for name in fonts.find_names(text) {
+    for name in fonts.find_names(text, *weight) {
         markup += &escaped(&text[end..name.start]);
         end = name.end;
         let _ = write!(markup, "<tspan font-family=\"{MONOSPACE_FAMILIES}\">{}</tspan>", escaped(&text[name]));

@@ -11,19 +11,22 @@ use crate::theme::Color;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Chart {
     pub title: String,
-    /// A second finding.
     pub subtitle: String,
+    /// What happened in its time, for the alternative text.
+    pub statements: Vec<String>,
     /// How to reproduce the run.
     pub source: String,
     pub shown: Period,
     /// The instant that the axis calls zero. Earlier ones are negative.
     pub origin: u64,
+    /// Whether the legend says which time of the transcript that is.
+    pub names_origin: bool,
     /// Whether the run ends with the chart, so that its last states need some room.
     pub is_last: bool,
     /// Periods that are cut out of the axis, in order.
     pub idle: Vec<Period>,
     pub marks: Vec<Mark>,
-    /// Where the finding begins. The nearer a mark is to it, the sooner it gets room.
+    /// Where the set-up ends. The nearer a mark is to it, the sooner it gets room.
     pub focus: u64,
     pub brackets: Vec<Bracket>,
     /// Faults, shaded across all rows.

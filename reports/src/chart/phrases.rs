@@ -35,6 +35,11 @@ pub(crate) fn time(length: u64) -> String {
     }
 }
 
+/// `5.745s`: an instant as the transcript writes it.
+pub(crate) fn write_instant(at: u64) -> String {
+    format!("{}.{:03}s", at / SECOND, at % SECOND / MILLISECOND)
+}
+
 /// ` Marks: a, b and 3 more.`
 pub(crate) fn list(heading: &str, names: impl Iterator<Item = String>) -> String {
     let names: Vec<String> = names.collect();

@@ -1,15 +1,15 @@
-//! The time that a chart shows: from the first cause to the last effect, without the set-up before it.
+//! The time that a chart shows: from the first mark or fault to the last change.
 
 use super::facts::{Facts, Workload};
-use super::findings::{self, Finding};
-use super::{Period, within};
+use super::summary::list_troubles;
+use super::{Period, rows, within, words};
 use crate::duration::{MILLISECOND, SECOND};
+use crate::from_trace::losses;
+use crate::timeline::Mark;
 
 /// Time shown before the first event and after the last one, as parts of the time between them.
 pub(super) const BEFORE: u64 = 25;
 pub(super) const AFTER: u64 = 9;
-/// A command may be the cause of what begins this long after it. [ns]
-const CAUSE: u64 = 10 * SECOND;
 /// A section includes the effects of its commands for this long after its end. [ns]
 const EFFECTS: u64 = 60 * SECOND;
 
@@ -18,17 +18,19 @@ pub(super) struct Frame {
     pub shown: Period,
     /// The part whose commands, marks and deeds are drawn. Those in the margins belong to something else.
     pub own: Period,
-    /// The part whose requests are counted: what is shown of the time that the title is about.
+    /// The part whose requests are counted, and that the subtitle is about.
     pub counted: Period,
     /// The instant that the axis calls zero.
     pub origin: u64,
     /// Whether a heading stands above the chart, so that marks at its start would repeat it.
     pub is_section: bool,
+    /// The place of the heading or mark whose time the chart shows, if that is only one.
+    pub mark: Option<usize>,
 }
 
 impl Frame {
     pub fn exactly(shown: Period) -> Frame {
-        Frame { shown, own: shown, counted: shown, origin: 0, is_section: false }
+        Frame { shown, own: shown, counted: shown, origin: 0, is_section: false, mark: None }
     }
 
     /// Puts the zero of the axis at the first mark of the run.
@@ -47,63 +49,84 @@ impl Frame {
     }
 
     /// `given`: whether the user has chosen the start, and the end.
-    pub fn of_run(facts: &Facts, found: &[Finding], asked: Period, given: (bool, bool)) -> Frame {
-        let main = found.iter().filter(|finding| finding.is_worth_a_chart());
-        let starts = found.first().into_iter().chain(findings::second(found)).map(|finding| finding.period.0);
-        let marks = facts.marks.iter().map(|mark| mark.at).filter(|at| within(*at, asked));
-        let faults = facts.faults(asked).map(|outage| outage.period.0);
-        // Without marks and faults, nothing says where the set-up ends.
-        let is_marked = marks.clone().next().is_some() || facts.faults(asked).next().is_some();
-        let others = main.map(|finding| finding.period.0).filter(|_| !is_marked);
-        let first = starts
-            .chain(marks)
-            .chain(faults)
-            .chain(others)
-            .filter(|at| found.first().is_none_or(|main| !main.is_just_after(*at) || is_heading(facts, *at, main)))
-            .min()
-            .unwrap_or(asked.0)
-            .clamp(asked.0, asked.1 - 1);
-        // What pods do follows a little after the command that causes it.
-        let cause =
-            facts.changes((first.saturating_sub(CAUSE).max(asked.0), first + 1)).next_back().filter(|_| !is_marked);
-        let first = cause.map_or(first, |command| command.start);
-        let (start, end) = padded(facts, found, (first, asked.1), asked.1);
-        let shown = (if given.0 { asked.0 } else { start.max(asked.0) }, if given.1 { asked.1 } else { end });
+    pub fn of_run(facts: &Facts, asked: Period, given: (bool, bool)) -> Frame {
+        let first = if given.0 { asked.0 } else { find_start(facts, asked).clamp(asked.0, asked.1 - 1) };
+        let (start, end) = add_margins(facts, (first, asked.1), asked.1);
+        let shown = (start.max(asked.0), if given.1 { asked.1 } else { end });
         Frame {
-            shown,
-            counted: shown,
-            own: (if given.0 { asked.0 } else { first }, shown.1),
-            origin: 0,
-            is_section: false,
+            own: (first, shown.1),
+            mark: find_only_mark(facts, given.0.then_some(first), asked.1),
+            ..Frame::exactly(shown)
         }
     }
 
-    pub fn of_section(facts: &Facts, found: &[Finding], asked: Period) -> Frame {
-        let commands = facts.changes(asked).map(|command| command.start).take(1);
-        let causes = commands.chain(facts.faults(asked).map(|outage| outage.period.0));
-        let first = causes.chain(found.first().map(|finding| finding.period.0)).min().unwrap_or(asked.0);
-        let first = first.clamp(asked.0, asked.1 - 1);
+    pub fn of_section(facts: &Facts, asked: Period) -> Frame {
+        let first = next_change(facts, asked.0).filter(|at| *at < asked.1).unwrap_or(asked.0);
         // The margin may reach into the next section, as long as nothing is changed there.
         let limit = next_change(facts, asked.1).unwrap_or(facts.end).max(asked.1);
-        let shown = padded(facts, found, (first, asked.1), limit);
+        let shown = add_margins(facts, (first, asked.1), limit);
         let counted = (shown.0.max(asked.0), shown.1.min(asked.1));
-        Frame { shown, counted, own: (first, asked.1), origin: first, is_section: true }
+        let mark = find_only_mark(facts, Some(asked.0), asked.0);
+        Frame { shown, counted, own: (first, asked.1), origin: first, is_section: true, mark }
+    }
+
+    /// The author's words for this time. A run that has stored no title is called by its `name`.
+    pub fn find_title(&self, facts: &Facts, name: &str) -> String {
+        let mark = self.mark.map(|place| facts.marks[place].label.as_str());
+        let mut titles = mark.into_iter().chain([&facts.account.details.title, name]).map(words::plain);
+        titles.find(|title| !title.is_empty()).unwrap_or_else(|| "Simulated run".to_owned())
     }
 }
 
-/// Whether an instant is that of the mark that introduces a finding.
-fn is_heading(facts: &Facts, at: u64, finding: &Finding) -> bool {
-    facts.marks.iter().rfind(|mark| mark.at <= finding.period.0).is_some_and(|mark| mark.at == at)
+/// The mark below which a time range lies, if no other begins in it.
+fn find_only_mark(facts: &Facts, from: Option<u64>, to: u64) -> Option<usize> {
+    let is_above = |mark: &Mark| from.is_some_and(|from| mark.at <= from);
+    let first = facts.marks.partition_point(is_above).saturating_sub(1);
+    (facts.marks.partition_point(|mark| mark.at < to || is_above(mark)) == first + 1).then_some(first)
 }
 
-/// From `first` to the last thing that happened before `until`, with margins that end at `limit`.
-fn padded(facts: &Facts, found: &[Finding], (first, until): Period, limit: u64) -> Period {
-    let period = (first, until);
+/// What comes before the first mark, fault or lost request is the set-up. Without marks, an edit ends it too.
+fn find_start(facts: &Facts, asked: Period) -> u64 {
+    // A mark after which nothing happens says that the script is over.
+    let is_followed = |at: &u64| facts.is_eventful((*at, asked.1)) || rows::has_measurements(facts, (*at, asked.1));
+    let mark = facts.marks.iter().map(|mark| mark.at).find(|at| within(*at, asked)).filter(is_followed);
+    let fault = facts.faults(asked).next().map(|outage| outage.period.0);
+    if mark.is_none() && fault.is_none() {
+        return asked.0;
+    }
+
+    let mut starts = Vec::from_iter(mark.into_iter().chain(fault));
+    for stream in facts.streams() {
+        starts.extend(losses::periods(stream, asked).first().map(|loss| loss.start.saturating_sub(1)));
+    }
+    if mark.is_none() {
+        let edit = facts.changes(asked).find(|command| command.writes.iter().any(|write| !write.creates));
+        starts.extend(edit.map(|command| command.start));
+    }
+    starts.into_iter().min().unwrap_or(asked.0)
+}
+
+fn find_last_change(facts: &Facts, period: Period) -> Option<u64> {
+    if rows::has_changed_quantities(facts, period) {
+        return Some(period.1);
+    }
+    // That no request is lost shows only in all of the time.
+    let last_loss = |stream| losses::periods(stream, period).last().map(|loss| loss.end);
+    let streams = facts.streams();
+    let lost = streams.iter().copied().filter_map(last_loss).max();
+    let requests = lost.or_else(|| streams.iter().filter_map(|stream| Some(facts.served(stream, period)?.1)).max());
     let commands = facts.changes(period).map(|command| command.end);
-    let outages = facts.faults(period).map(|outage| outage.resumed).filter(|at| *at < until);
+    let troubles = list_troubles(facts, period).into_iter().map(|trouble| trouble.stay.period.1);
     let pods = facts.own_workloads().flat_map(|(_, workload)| workload.changes(period));
-    let all = found.iter().map(|finding| finding.period.1).chain(commands).chain(outages).chain(pods);
-    let last = all.max().filter(|last| *last > first).unwrap_or(until).min(until);
+    let objects = facts.objects.iter().flat_map(|object| [object.created, object.gone]).flatten();
+    let nodes = facts.account.nodes.values().flat_map(|node| node.state.changes()).map(|change| change.0);
+    let others = objects.chain(nodes).chain(facts.faults(period).map(|outage| outage.resumed));
+    commands.chain(troubles).chain(requests).chain(pods).chain(others.filter(|at| *at < period.1)).max()
+}
+
+/// From `first` to the last change before `until`, with margins that end at `limit`.
+fn add_margins(facts: &Facts, (first, until): Period, limit: u64) -> Period {
+    let last = find_last_change(facts, (first, until)).filter(|last| *last > first).unwrap_or(until).min(until);
     let length = (last - first).max(MILLISECOND);
     // The end of the set-up is not drawn into the margin.
     let margin = first.saturating_sub(length / BEFORE);

@@ -1,19 +1,19 @@
-//! The chart of a run: the few things that a run shows, on one time axis, below a title that states the finding.
+//! The chart of a run: what has changed, on one time axis, below the author's title.
 //!
 //! An [`Observer`] reads the records once. The resulting [`Lessons`] draws the chart of the whole run, or of any part.
 //!
 //! * `facts` – the numbers of the account; from the records, commands, single pods and what components did.
-//! * `findings` – the ranked list of what happened. Its first entry is the title.
-//! * `frame` – the time that is shown; `rows` – every row of a run, and those that explain the findings.
+//! * `summary` – what happened, in statements of three forms.
+//! * `frame` – the time that is shown; `rows` – every row of a run, and those that have changed.
 //! * `figure` – the description of a chart, by an author or by these rules, and its way to the model.
 //! * `words` – numbers, durations and lists in sentences.
 
 mod facts;
 #[doc(hidden)]
 pub mod figure;
-mod findings;
 mod frame;
 mod rows;
+mod summary;
 mod words;
 
 use std::sync::Arc;
@@ -21,8 +21,8 @@ use std::sync::Arc;
 use self::facts::Facts;
 pub use self::facts::Observer;
 use self::figure::{Description, Extras, Run, Sheet, View};
-use self::findings::Finding;
 use self::frame::Frame;
+use self::summary::{Statement, Summary};
 use crate::account::Account;
 use crate::canvas::Scene;
 use crate::chart::{draw, model};
@@ -46,9 +46,9 @@ pub struct Lessons {
 #[non_exhaustive]
 pub struct Look {
     pub size: Size,
-    /// Instead of the finding; an empty one leaves the heading out.
+    /// Instead of the heading, mark or comment; an empty one leaves the heading out.
     pub title: Option<String>,
-    /// Whether only the rows are drawn that the finding is about.
+    /// Whether the rows of controllers, containers and metrics are left out.
     pub brief: bool,
     /// Whether the last line says how to reproduce the run: seed, profile and version.
     pub source: bool,
@@ -64,20 +64,15 @@ impl Look {
 }
 
 impl Lessons {
-    /// `panels` are the measured quantities of the run, and `expectations` the texts of what its script expected.
-    pub fn new(observer: Observer<'_>, panels: Vec<Panel>, expectations: &[String]) -> Lessons {
-        Lessons { facts: observer.finish(None, panels, expectations) }
+    /// `panels` are the measured quantities of the run. The texts of expectations have no effect.
+    pub fn new(observer: Observer<'_>, panels: Vec<Panel>, _expectations: &[String]) -> Lessons {
+        Lessons { facts: observer.finish(None, panels) }
     }
 
     /// The same with the numbers of the run's account, and not only those that its records have.
     #[doc(hidden)]
-    pub fn with_account(
-        observer: Observer<'_>,
-        account: Account,
-        panels: Vec<Panel>,
-        expectations: &[String],
-    ) -> Lessons {
-        Lessons { facts: observer.finish(Some(account), panels, expectations) }
+    pub fn with_account(observer: Observer<'_>, account: Account, panels: Vec<Panel>) -> Lessons {
+        Lessons { facts: observer.finish(Some(account), panels) }
     }
 
     /// The same with the versions of objects, from which their rows get states and fields.
@@ -97,58 +92,67 @@ impl Lessons {
         &self.facts.marks
     }
 
-    /// The main finding between two instants; without them, of the whole run. [ns]
-    pub fn finding(&self, from: Option<u64>, to: Option<u64>) -> String {
-        let (found, asked) = self.lesson(from, to);
-        findings::headline(&self.facts, &found, asked).0
+    /// The author's title of the whole run.
+    #[doc(hidden)]
+    pub fn find_title(&self) -> String {
+        self.frame(None, None).find_title(&self.facts, "")
     }
 
-    /// The most important things that happened in the run, in up to three sentences.
+    /// What happened between two instants, in one line; without them, in the whole run. [ns]
+    pub fn finding(&self, from: Option<u64>, to: Option<u64>) -> String {
+        Summary::of(&self.facts, self.asked(from, to)).write_subtitle()
+    }
+
+    /// What happened in the run, with the times of its transcript.
     #[doc(hidden)]
     pub fn summarize(&self) -> Vec<String> {
-        let (mut found, asked) = self.lesson(None, None);
-        // The chart ends before the clean-up. Without it, the sentences would describe pods that are gone.
-        let clean_up = findings::of(&self.facts, (asked.1, self.facts.end), false);
-        found.extend(clean_up.into_iter().filter(Finding::is_deletion));
-        findings::summarize(&self.facts, &found, asked)
+        Summary::of(&self.facts, (0, self.facts.end)).statements.iter().map(Statement::write_with_instant).collect()
+    }
+
+    /// Every cause that the summary of some period of the run may state.
+    #[doc(hidden)]
+    pub fn list_causes(&self) -> Vec<String> {
+        summary::list_causes(&self.facts).iter().map(Statement::write_with_instant).collect()
     }
 
     /// The instant at which the chart of the whole run begins: after its set-up. [ns]
     pub fn start(&self) -> u64 {
-        let (found, asked) = self.lesson(None, None);
-        Frame::of_run(&self.facts, &found, asked, (false, false)).shown.0
+        self.frame(None, None).shown.0
     }
 
     /// The chart between two instants. It chooses the ends that are not given. [ns]
     pub fn scene(&self, from: Option<u64>, to: Option<u64>, look: &Look, theme: &Theme) -> Scene {
-        let (found, asked) = self.lesson(from, to);
-        let mut frame = Frame::of_run(&self.facts, &found, asked, (from.is_some(), to.is_some()));
+        let mut frame = self.frame(from, to);
         if !look.has_script_time {
             frame.count_from_first_mark(&self.facts);
         }
-        self.draw(found, frame, look, theme)
+        self.draw(frame, look, theme)
     }
 
-    /// The main finding about the commands that were typed in a section; `None` if it has nothing to show. [ns]
+    /// What happened in a section, in one line; `None` if nothing has changed in it. [ns]
     pub fn section_finding(&self, from: u64, to: u64) -> Option<String> {
-        self.section(from, to).map(|(found, asked)| findings::headline(&self.facts, &found, asked).0)
+        Some(Summary::of(&self.facts, self.section(from, to)?.counted).write_subtitle())
     }
 
-    /// The chart of that finding. Its time is counted from the first command that changes something. [ns]
+    /// The chart of that section. Its time is counted from the first command that changes something. [ns]
     pub fn section_scene(&self, from: u64, to: u64, look: &Look, theme: &Theme) -> Option<Scene> {
-        let (found, asked) = self.section(from, to)?;
-        let frame = Frame::of_section(&self.facts, &found, asked);
-        Some(self.draw(found, frame, look, theme))
+        Some(self.draw(self.section(from, to)?, look, theme))
     }
 
-    /// Whether a period has nothing to show except that pods start, or that objects are deleted. [ns]
+    /// Whether a period has no trouble and no traffic, and workloads only come and go as a whole. [ns]
     #[doc(hidden)]
     pub fn is_routine(&self, from: u64, to: u64) -> bool {
-        let Some((found, asked)) = self.section(from, to) else { return true };
-        let mut commands = self.facts.changes(asked).peekable();
-        let only_deletes = commands.peek().is_some() && commands.all(|command| command.verb == "delete");
-        let mut worthy = found.iter().filter(|finding| finding.is_worth_a_chart());
-        worthy.all(|finding| finding.is_routine() || only_deletes && finding.is_cleaned_up(&self.facts, asked))
+        let Some(Frame { own, .. }) = self.section(from, to) else { return true };
+        let facts = &self.facts;
+        let troubles = summary::list_troubles(facts, own);
+        let has_trouble = troubles.iter().any(|trouble| within(trouble.stay.period.0, own));
+        let edits = facts.changes(own).flat_map(|it| &it.writes).any(|write| !write.creates && !write.deletes);
+        let is_unasked = facts.changes(own).next().is_none();
+        let moves_pods = facts.own_workloads().any(|(_, workload)| workload.changes(own).next().is_some());
+        !(has_trouble
+            || facts.has_outage(own)
+            || rows::has_measurements(facts, own)
+            || moves_pods && (edits || is_unasked))
     }
 
     fn asked(&self, from: Option<u64>, to: Option<u64>) -> Period {
@@ -156,35 +160,29 @@ impl Lessons {
         (from.unwrap_or(0).max(self.facts.complete_from).min(to - 1), to)
     }
 
-    /// The findings of a period, and that period without the clean-up at its end.
-    fn lesson(&self, from: Option<u64>, to: Option<u64>) -> (Vec<Finding>, Period) {
-        let asked = self.asked(from, to);
-        let found = findings::of(&self.facts, asked, from.is_none());
-        match findings::clean_up(&self.facts, &found, asked).filter(|_| to.is_none()) {
-            Some(end) => (findings::of(&self.facts, (asked.0, end), from.is_none()), (asked.0, end)),
-            None => (found, asked),
-        }
+    fn frame(&self, from: Option<u64>, to: Option<u64>) -> Frame {
+        Frame::of_run(&self.facts, self.asked(from, to), (from.is_some(), to.is_some()))
     }
 
-    fn section(&self, from: u64, to: u64) -> Option<(Vec<Finding>, Period)> {
+    fn section(&self, from: u64, to: u64) -> Option<Frame> {
         if from >= to.min(self.facts.end) {
             return None;
         }
         let asked = frame::with_effects(&self.facts, self.asked(Some(from), Some(to)));
-        let found = findings::of(&self.facts, asked, false);
-        let is_worth = |finding: &Finding| {
-            finding.is_worth_a_chart() && (finding.topic.is_measured() || self.facts.is_eventful(asked))
-        };
-        found.iter().any(is_worth).then_some((found, asked))
+        let has_changed = self.facts.is_eventful(asked) || rows::has_measurements(&self.facts, asked);
+        has_changed.then(|| Frame::of_section(&self.facts, asked))
     }
 
     /// Draws the default description.
-    fn draw(&self, found: Vec<Finding>, frame: Frame, look: &Look, theme: &Theme) -> Scene {
+    fn draw(&self, frame: Frame, look: &Look, theme: &Theme) -> Scene {
         let run = Run { name: "", lessons: self, extras: &Extras::default() };
         let description = Description { title: look.title.clone(), ..Description::default() };
 
-        match Sheet::new(look, theme).fit(&[View { run: &run, found, frame }], &description) {
+        let sheet = Sheet::new(look, theme);
+        match sheet.fit(&[View { run: &run, frame }], &description) {
             Ok(figure) => figure.scene,
+            // This function has no way to report a measure that the run lacks.
+            Err(_) if description.has_measures() => self.draw(frame, &Look { title: None, ..look.clone() }, theme),
             Err(error) => unreachable!("the rules name only what the run has, but {error}"),
         }
     }

@@ -1,7 +1,7 @@
 //! Numbers, durations and lists as they stand in sentences.
 
 use go::humanize::with_commas;
-use objects::Kind;
+use objects::{Key, Kind};
 
 use crate::account::Count;
 pub(super) use crate::chart::phrases::{count, time};
@@ -39,14 +39,14 @@ pub(super) fn requests(number: Count) -> String {
     format!("{number} request{}", if number.exact() == Some(1) { "" } else { "s" })
 }
 
-/// `once`, `twice`, `3 times`.
-pub(super) fn times(number: usize) -> String {
-    match number {
-        0 => "never".to_owned(),
-        1 => "once".to_owned(),
-        2 => "twice".to_owned(),
-        _ => count(number, "time"),
-    }
+/// `deployment/web`.
+pub(super) fn name_object(kind: Kind, key: &Key) -> String {
+    format!("{}/{}", kind.name().to_lowercase(), key.name)
+}
+
+/// `fault “etcd-0 down”`.
+pub(super) fn name_fault(label: &str) -> String {
+    format!("fault “{}”", plain(label))
 }
 
 /// `a`, `a and b`, `a, b and c`, `a, b and 5 more`.

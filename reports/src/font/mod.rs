@@ -72,6 +72,8 @@ pub struct Fonts {
     further: Vec<FontArc>,
     is_monospace: bool,
     names: Names,
+    /// Bold texts in which no word is set as a name.
+    title_lines: Vec<String>,
 }
 
 impl PartialEq for Fonts {
@@ -121,14 +123,23 @@ impl Fonts {
         self.names.extend(names);
     }
 
+    pub(crate) fn without_names(&self) -> Fonts {
+        Fonts { names: Names::default(), ..self.clone() }
+    }
+
+    pub(crate) fn add_title_line(&mut self, line: &str) {
+        self.title_lines.push(line.to_owned());
+    }
+
     /// The byte ranges of a text that are set as names of objects.
-    pub(crate) fn find_names(&self, text: &str) -> Vec<Range<usize>> {
-        self.names.find(text)
+    pub(crate) fn find_names(&self, text: &str, weight: Weight) -> Vec<Range<usize>> {
+        let is_title = weight == Weight::Bold && self.title_lines.iter().any(|line| line == text);
+        if is_title { Vec::new() } else { self.names.find(text) }
     }
 
     /// Each character of a text with its glyph. Whatever measures or draws a text gets its glyphs here.
     pub(crate) fn spell<'a>(&'a self, text: &str, weight: Weight) -> impl Iterator<Item = (char, Letter<'a>)> {
-        let mut names = self.find_names(text).into_iter().peekable();
+        let mut names = self.find_names(text, weight).into_iter().peekable();
         text.char_indices().map(move |(at, character)| {
             names.next_if(|name| name.end <= at);
             if names.peek().is_some_and(|name| name.contains(&at)) {

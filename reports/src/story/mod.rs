@@ -11,6 +11,7 @@
 //! * `troubles` – restarts, lost readiness and other troubles of a workload's pods.
 //! * `components` – finds a component by its name; `outages` – its outages; `bursts` – lost requests.
 //! * `spots` – the record behind each bar of a chart.
+//! * `origins` – the command or fault at which a chain begins, for summaries.
 //! * `scope` – the records about one object.
 //! * `differences` – where two runs part; `owners` – which object belongs to which.
 //! * `words`, `wait_words` – sentences. `text`, `mermaid`, `waterfall` – the outputs.
@@ -25,6 +26,7 @@ mod error;
 mod fold;
 mod log;
 mod mermaid;
+pub(crate) mod origins;
 mod outages;
 mod outcomes;
 mod owners;
@@ -48,8 +50,7 @@ pub use differences::{Differences, Row};
 pub use error::NoStory;
 pub use log::Log;
 pub use mermaid::mermaid;
-#[doc(hidden)]
-pub use outcomes::headlines;
+pub(crate) use outcomes::list_differing_counts;
 pub use scope::Scope;
 #[doc(hidden)]
 pub use selection::{Selection, explain_last};

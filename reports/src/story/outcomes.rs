@@ -79,14 +79,14 @@ pub(super) fn sentences(accounts: [&Account; 2], names: [&str; 2]) -> Vec<String
     sentences
 }
 
-/// The differences that a figure of both runs can show, short enough for its heading.
-pub fn headlines(accounts: [&Account; 2], [upper, lower]: [&str; 2]) -> Vec<String> {
+/// The differences that a figure of both runs can show, each as its name and its two values.
+pub(crate) fn list_differing_counts(accounts: [&Account; 2], [upper, lower]: [&str; 2]) -> Vec<(String, String)> {
     let [first, second] = accounts.map(facts);
     let shown = first.iter().filter(|((topic, _), _)| !matches!(topic, Topic::FailedCommands | Topic::Length));
     let lines = shown.filter_map(|(id @ (topic, subject), one)| {
         let two = second.get(id).filter(|two| topic.matters(one.amount, two.amount))?;
         let subject = subject.rsplit('/').next()?.trim_start_matches("traffic ");
-        Some(format!("{} {subject}: {} ({upper}), {} ({lower})", topic.heading(), one.text, two.text))
+        Some((format!("{} {subject}", topic.heading()), format!("{} ({upper}), {} ({lower})", one.text, two.text)))
     });
     lines.collect()
 }

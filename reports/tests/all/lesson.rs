@@ -1,4 +1,4 @@
-//! Titles of runs of which the chart knows only a part: a saved cluster, a trace without pods, a chosen period.
+//! Subtitles of runs of which the chart knows only a part: a saved cluster, a trace without pods, a chosen period.
 
 use kernel::Duration;
 use trace_file::jsonl::{Header, Reader};
@@ -25,7 +25,7 @@ fn run(records: &[(u64, &str)], rows: &str) -> Lessons {
 
 #[test]
 fn a_trace_without_pods_does_not_say_that_none_is_lost() {
-    assert_eq!(run(&[POWER_LOSS], "").finding(None, None), "worker-1 loses power");
+    assert_eq!(run(&[POWER_LOSS], "").finding(None, None), "fault “node/worker-1 down”: still active");
 }
 
 #[test]
@@ -34,13 +34,13 @@ fn a_pod_of_a_saved_cluster_has_run_before_its_first_write() {
         "change":"modified","phase":"Running","bound":true,"ready":false,"deleting":false,"failing":false,
         "node":"worker-1""#;
     let title = run(&[POWER_LOSS, (50, written)], "").finding(None, None);
-    assert!(title.contains("1 pod not replaced"), "{title}");
+    assert!(title.contains("pod/old: still not ready"), "{title}");
 }
 
 #[test]
 fn a_period_within_a_fault_names_it() {
     let lessons = run(&[(1, r#""by":"script","what":"fault-began","fault":"kube-apiserver hangs""#)], "");
-    assert_eq!(lessons.finding(Some(20 * SECOND), Some(30 * SECOND)), "API server hangs");
+    assert_eq!(lessons.finding(Some(20 * SECOND), Some(30 * SECOND)), "fault “kube-apiserver hangs”: still active");
 }
 
 #[test]
@@ -49,9 +49,9 @@ fn a_part_of_a_period_of_losses_has_losses_but_not_their_number() {
     let loses = format!(r#"{flow},"step":"loses","why":"refused""#);
     let lost = format!(r#"{flow},"step":"lost","lost":{{"refused":400}},"lasted":{}"#, 40 * SECOND);
     let lessons = run(&[(10, &loses), (52, &lost)], "");
-    assert_eq!(lessons.finding(None, None), "400 requests lost within 40 s");
-    assert_eq!(lessons.finding(None, Some(15 * SECOND)), "Requests are still being lost");
-    assert_eq!(lessons.finding(Some(30 * SECOND), None), "Requests are lost for 20 s");
+    assert_eq!(lessons.finding(None, None), "traffic/web: 400 requests lost (refused)");
+    assert_eq!(lessons.finding(None, Some(15 * SECOND)), "traffic/web: an unknown number of requests lost");
+    assert_eq!(lessons.finding(Some(30 * SECOND), None), "traffic/web: an unknown number of requests lost");
 }
 
 #[test]
@@ -59,5 +59,5 @@ fn a_period_may_begin_with_a_full_database() {
     let sizes = [(10, 1_u64 << 31), (20, 1 << 31), (30, 1 << 24)];
     let rows = sizes.map(|(second, size)| format!("{second},etcd_db_size,every member,size,{size},bytes\n")).concat();
     let lessons = run(&[], &format!("{rows}0,etcd_db_size,,quota,2147483648,bytes\n"));
-    assert_eq!(lessons.finding(Some(5 * SECOND), None), "etcd is at its quota of 2 GiB, and shrinks to 16 MiB");
+    assert_eq!(lessons.finding(Some(5 * SECOND), None), "etcd: a database of up to 2 GiB");
 }

@@ -20,7 +20,7 @@ use super::{FINE, print};
 /// The arguments of `wavetank chart`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Without --kind, the chart shows the main events of the run, and its title summarises them. To choose the rows, \
+Without --kind, the chart shows what has changed in the run, and its subtitle sums it up. To choose the rows, \
 brackets and notes yourself, save the output of --describe in a file, edit the file, and pass it to --figure.
 
 Kinds:
@@ -72,10 +72,10 @@ pub(super) struct ChartArgs {
     /// timeline with --detail high; cascade with --of]
     #[arg(long, short, value_name = "KIND", value_parser = AnyKind::parse)]
     kind: Option<AnyKind>,
-    /// Title of the figure; "" leaves the title out [default: a summary of the run]
+    /// Title of the figure; "" leaves the title out [default: the heading, mark or first comment]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
-    /// Line below the title [default: another result of the run]
+    /// Line below the title [default: the start of the run's summary]
     #[arg(long, value_name = "TEXT")]
     subtitle: Option<String>,
     /// Where the chart starts: a time such as 12s, the text of a `mark(…)` in the script, or an event [default: the

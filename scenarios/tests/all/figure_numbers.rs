@@ -1,5 +1,5 @@
-//! Every number in the labels and the brackets of a figure can be derived from the account of its run. `title_numbers`
-//! has the stricter test for titles.
+//! Every number in the labels and the brackets of a figure can be derived from the account of its run.
+//! `summary_numbers` has the stricter test for subtitles.
 
 use wavetank_engine::kernel::Seed;
 use wavetank_reports::account::{Account, Workload};
@@ -37,7 +37,11 @@ fn write_script(seed: u64) -> String {
 /// The texts of a picture without those of its axes, and without the numbers of its steps.
 fn list_labels(svg: &str) -> Vec<&str> {
     let elements = svg.split("<text ").skip(1).filter_map(|rest| rest.split_once("</text>")?.0.split_once('>'));
-    let is_scale = |attributes: &str| attributes.contains("wt-axis-label") || attributes.contains("wt-step-label");
+    let is_scale = |attributes: &str| {
+        attributes.contains("wt-axis-label")
+            || attributes.contains("wt-step-label")
+            || attributes.contains("wt-subtitle")
+    };
     elements.filter(|(attributes, _)| !is_scale(attributes)).map(|(_, text)| text).collect()
 }
 
@@ -71,7 +75,7 @@ fn list_counts(account: &Account, web: &Workload, word: &str) -> Vec<u64> {
             let counts = periods.filter_map(|period| account.traffic[0].lost_in(period));
             counts.filter_map(|count| count.exact()).collect()
         }
-        "times" => vec![web.restarts_in(account.whole()) as u64],
+        "restart" | "restarts" => vec![web.restarts_in(account.whole()) as u64],
         _ => numbers.collect(),
     }
 }
@@ -99,13 +103,6 @@ fn check_numbers(text: &str, account: &Account, instants: &[f64]) -> usize {
                 };
                 let mut lengths = instants.iter().flat_map(|from| instants.iter().map(move |to| to - from));
                 lengths.any(|other| (other - length).abs() <= rounding + 0.01)
-            }
-            "of" if words.get(place + 2) == Some(&"them") => {
-                list_counts(account, web, "requests").contains(&(number as u64))
-            }
-            // A rollout has a quarter more than it wants, rounded up.
-            _ if before == "most" => {
-                list_counts(account, web, "").iter().any(|it| it + it.div_ceil(4) == number as u64)
             }
             // What a controller has done in one burst.
             _ if matches!(before, "creates" | "binds" | "deletes" | "evicts") => {

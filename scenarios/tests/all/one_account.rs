@@ -148,18 +148,17 @@ fn list_unanswered_times(session: &Session, name: &str) -> Vec<u64> {
 
 fn check_titles(session: &Session, account: &Account, periods: &[Range<u64>], compared: &mut Compared) {
     let lessons = chart_request::lessons(session).unwrap();
-    let counted = regex::Regex::new(r"^([\d,]+) requests? lost").unwrap();
+    let counted = regex::Regex::new(r"traffic/(\S+): (no|[\d,]+) requests? lost").unwrap();
     for period in periods {
         let title = lessons.finding(Some(period.start), Some(period.end));
         let lost = lost_in(account, period);
         assert!(lost.exact().is_some() || period.start % SECOND != 0, "{period:?}");
 
-        if title.starts_with("No request lost") {
-            assert_eq!(lost.exact(), Some(0), "{period:?}");
-            compared.insert("a title without losses");
-        } else if let Some(number) = counted.captures(&title) {
-            assert_eq!(lost.exact(), number[1].replace(',', "").parse().ok(), "{period:?}: {title}");
-            compared.insert("a title with losses");
+        for parts in counted.captures_iter(&title) {
+            let stream = account.traffic.iter().find(|stream| stream.name == parts[1]).unwrap();
+            let stated = parts[2].replace(',', "").parse().unwrap_or(0);
+            assert_eq!(stream.lost_in(period.clone()).unwrap().exact(), Some(stated), "{period:?}: {title}");
+            compared.insert(if stated == 0 { "a title without losses" } else { "a title with losses" });
         }
     }
 }

@@ -81,6 +81,22 @@ const RUNS: &[(&str, &str)] = &[
             spec: { containers: [{ name: web, image: "nginx:1.27" }] } }`);
         run_for("30s"); mark("delete"); kubectl("delete pod own-worker-1"); run_for("20s");"#,
     ),
+    (
+        "a fault in the instant in which the last pod is ready",
+        r#"kubectl("scale deployment web --replicas=4"); run_until(|| pods().filter(|p| p.ready).len() == 4, "1m");
+        crash("node/worker-1"); run_for("7m");"#,
+    ),
+    (
+        "a harmless taint during a rollout",
+        r#"kubectl("set image deployment/web nginx=nginx:1.26"); run_for("2s");
+        kubectl("taint node worker-1 a=b:PreferNoSchedule"); run_for("15s");"#,
+    ),
+    (
+        "a failed Job and a pending claim",
+        r#"apply(`{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data },
+            spec: { storageClassName: none, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }`);
+        kubectl("create job bad --image=busybox:1.36 -- false"); run_for("15m");"#,
+    ),
     ("only objects", r#"mark("settings"); kubectl("create configmap a"); run_for("1s");"#),
 ];
 
@@ -100,12 +116,37 @@ fn the_last_lines_state_only_what_has_ended_and_blame_only_causes() {
 fn the_chart_the_report_and_the_json_have_the_same_sentence() {
     let folder = Folder::new("run-summary-files");
     folder.write("x.rhai", &format!("{WEB}{}", RUNS[0].1));
-    let sentence = "Scheduler down: pod late is still pending.";
+    let sentence = "kube-scheduler: still without a leader";
 
     folder.run("run x.rhai --json --format transcript,svg,csv").ends(0).says(sentence);
     assert!(folder.read("out/x/resilience.txt").contains(sentence));
     assert!(folder.read("out/x/resilience.json").contains(sentence));
     assert!(folder.read("out/x/timeline.svg").contains(sentence));
+}
+
+#[test]
+fn an_etcd_without_quorum_or_space_is_named_also_without_a_trace() {
+    let folder = Folder::new("run-summary-etcd");
+    let quorum = r#"run_for("2s"); crash(leader("etcd")); run_for("3s"); crash(leader("etcd")); run_for("30s");
+        restart("etcd"); run_for("1m");"#;
+    let space = r#"let text = "x"; text.pad(400000, "x");
+        for n in 0..9 { let code = kubectl(`create configmap c${n} --from-literal=a=${text}`).code; } run_for("30s");"#;
+    let mut answers = String::new();
+    for (trace, script) in [("full", quorum), ("fingerprint", quorum), ("full", space), ("fingerprint", space)] {
+        let keys = format!(r#"etcd: 3, trace: "{trace}", settings: #{{ etcd: #{{ "quota-backend-bytes": "3Mi" }} }}"#);
+        folder.write("x.rhai", &format!("cluster(#{{ {keys} }}); {script}"));
+        let run = folder.run("run -q x.rhai --format transcript").ends(0);
+        answers += &format!("# {trace}\n{}\n", run.stdout.rsplit("\n\n").next().unwrap());
+    }
+    insta::assert_snapshot!(answers);
+}
+
+#[test]
+fn a_run_that_ends_with_the_recovery_has_recovered() {
+    let folder = Folder::new("run-summary-recovery");
+    let script = r#"crash("node/worker-1"); run_until(|| pods().filter(|p| p.ready && p.node == "worker-2").len() == 2, "9m");
+        expect(resilience().faults[0].recovered_after > 300.0, "the recovery has a time");"#;
+    folder.script(&format!("{WEB}{script}")).ends(0);
 }
 
 #[test]
@@ -116,7 +157,7 @@ fn only_a_rollout_in_the_chart_has_a_new_version() {
     for (set_up, lesson, has_new_version) in [(roll_out, scale, false), (scale, roll_out, true)] {
         folder.write("x.rhai", &format!("{WEB}{set_up} mark(\"go\"); {lesson}"));
         folder.run("run x.rhai --format svg").ends(0);
-        assert_eq!(folder.read("out/x/timeline.svg").contains("new version"), has_new_version, "{lesson}");
+        assert_eq!(folder.read("out/x/timeline.svg").contains("version 2"), has_new_version, "{lesson}");
     }
 }
 

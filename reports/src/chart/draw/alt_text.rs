@@ -1,4 +1,4 @@
-//! The alternative text of a chart: its finding, and what happens in each row.
+//! The alternative text of a chart: its heading, the summary of its time, and what happens in each row.
 
 use kernel::sort::SharedSort;
 
@@ -20,7 +20,12 @@ impl Plan<'_> {
         };
 
         let sentences = [&chart.title, &chart.subtitle].into_iter().filter(|text| !text.is_empty());
-        let mut text: String = sentences.map(|text| say(text) + ". ").collect();
+        let further = chart.statements.iter().filter(|text| chart.until.is_none() && !chart.subtitle.contains(*text));
+        let mut text = String::new();
+        for sentence in sentences.chain(further) {
+            text += &say(sentence);
+            text += if text.ends_with(['.', '?', '!']) { " " } else { ". " };
+        }
         text += &say(&format!("Simulated time from {} to {}.", self.instant(chart.shown.0), self.instant(self.end())));
 
         let runs = chart.sections().filter(|run| !run.heading.is_empty());

@@ -4,6 +4,7 @@ use super::{Extent, MARGIN, Plan};
 use crate::canvas::{Anchor, Area};
 use crate::chart::Period;
 use crate::chart::model::{Body, Chart};
+use crate::chart::phrases::time;
 use crate::duration::{Clock, HOUR, MINUTE, SECOND};
 
 /// Width of a break. [px]
@@ -171,7 +172,24 @@ impl Plan<'_> {
         }
 
         self.time_labels(y + self.size * 0.95);
-        y + self.size * 1.8
+        self.label_cuts(y + self.size * 1.8)
+    }
+
+    /// Writes the length of each cut below its break. A label that would touch the one before it gets a new line.
+    fn label_cuts(&mut self, top: f64) -> f64 {
+        let mut bottom = top;
+        let mut free = f64::INFINITY;
+        for ((left, right), (start, end)) in self.axis.breaks().into_iter().zip(cuts(self.whole)) {
+            let label = self.words.say(&format!("{} cut out", time(end - start)));
+            let width = self.width(&label);
+            let x = (left.midpoint(right) - width / 2.0).min(self.axis.right - width).max(MARGIN);
+            if x < free {
+                bottom += self.size * 1.2;
+            }
+            self.write(&label, (x, bottom - self.size * 0.8), Anchor::Start, self.theme.muted);
+            free = x + width + self.size;
+        }
+        bottom
     }
 
     pub(super) fn time_caption(&self) -> String {

@@ -11,6 +11,7 @@ use crate::canvas::{Anchor, Area};
 use crate::chart::model::{Bar, Body, Chart, Plot, Stroke};
 use crate::chart::overlap;
 use crate::chart::phrases::natural_order;
+use crate::chart::phrases::write_instant;
 use crate::meanings::Tone;
 use crate::theme::{Color, Theme};
 
@@ -285,6 +286,12 @@ impl Plan<'_> {
             self.write(&label, (x + self.size * 0.6, middle), Anchor::Start, self.theme.muted);
         }
         self.unnamed_marks(&mut flow);
+        if self.whole.names_origin && self.whole.origin > 0 {
+            let note = self.words.say(&format!("0s is {} in the transcript", write_instant(self.whole.origin)));
+            let note = self.shortened(&note, self.axis.right - MARGIN);
+            self.scene.class(&["axis-label"]);
+            self.write(&note, self.next_in(&mut flow, self.width(&note)), Anchor::Start, self.theme.muted);
+        }
 
         let mut flow = Flow::new(MARGIN, flow.bottom);
         let source = self.shortened(&self.words.say(&self.whole.source), self.axis.right - MARGIN);

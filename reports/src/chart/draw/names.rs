@@ -11,16 +11,21 @@ use crate::theme::{Theme, words_with_units};
 pub(crate) fn draw_heading(scene: &mut Scene, theme: &Theme, title: &str, subtitle: &str) -> f64 {
     let room = scene.width - 2.0 * MARGIN;
     let is_wide = scene.width > theme.text(0.94) * 45.0;
-    let fits = |part: &f64| theme.fonts.text_width(title, theme.text(*part), Weight::Bold) <= room;
+    // The title has the author's words, which stay words even if an object is called the same.
+    let plain = theme.fonts.without_names();
+    let fits = |part: &f64| plain.text_width(title, theme.text(*part), Weight::Bold) <= room;
     let part = [1.6, 1.45, 1.3].into_iter().find(fits).unwrap_or(if is_wide { 1.4 } else { 1.2 });
 
     let mut y = MARGIN * 0.7;
-    for (class, text, size, weight, color) in [
-        ("title", title, theme.text(part), Weight::Bold, theme.title()),
-        ("subtitle", subtitle, theme.text(1.0), Weight::Regular, theme.muted),
+    for (class, text, fonts, size, weight, color) in [
+        ("title", title, &plain, theme.text(part), Weight::Bold, theme.title()),
+        ("subtitle", subtitle, &theme.fonts, theme.text(1.0), Weight::Regular, theme.muted),
     ] {
         scene.class(&[class]);
-        for content in theme.fonts.wrap(words_with_units(text), room, (size, weight), if is_wide { 2 } else { 4 }) {
+        for content in fonts.wrap(words_with_units(text), room, (size, weight), if is_wide { 2 } else { 4 }) {
+            if weight == Weight::Bold {
+                scene.fonts.add_title_line(&content);
+            }
             let baseline = y + size * 0.95;
             scene.text(Text { content, x: MARGIN, baseline, anchor: Anchor::Start, size, weight, color });
             y += size * 1.25;

@@ -64,6 +64,7 @@ pub(in crate::drawing) struct Command {
 #[derive(Clone, Debug)]
 pub(in crate::drawing) struct Write {
     pub at: u64,
+    pub creates: bool,
     pub deletes: bool,
     /// `creates`, `updates`, `deletes`.
     pub deed: &'static str,
@@ -154,6 +155,10 @@ impl Command {
         !self.waits && self.end - self.start > SECOND
     }
 
+    pub fn has_all_writes(&self) -> bool {
+        self.writes.len() < REQUESTS
+    }
+
     /// The value of `--replicas`.
     pub fn replicas(&self) -> Option<u32> {
         let (_, rest) = self.line.split_once("--replicas")?;
@@ -212,6 +217,7 @@ impl Reader {
                 } else if *code < 400 && command.writes.len() < REQUESTS && !command.line.contains("--dry-run=server") {
                     command.writes.push(Write {
                         at,
+                        creates: *code == 201 && *subresource == Subresource::None,
                         deletes: eviction || *verb == Verb::Delete,
                         deed: match verb {
                             _ if eviction => "evicts",

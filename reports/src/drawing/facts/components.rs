@@ -1,6 +1,7 @@
 //! The parts of a cluster that something happened to: processes, nodes, and whatever else a fault names.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::mem::discriminant;
 
 use etcd::EtcdNote;
 use kernel::sort::SharedSort;
@@ -12,8 +13,8 @@ use protocol::trace::note::Change;
 use protocol::trace::{Note, What};
 use trace_file::jsonl::agent_name;
 
-use super::{OPEN, Workload, deeds};
-use crate::account::{self, Account, Fault, FaultKind, NodeState, Subject, Target};
+use super::{OPEN, deeds};
+use crate::account::{self, Account, Fault, FaultKind, NodeState, Target};
 use crate::drawing::model::Bar;
 use crate::drawing::{Period, overlap};
 use crate::from_trace::{PRESSURES, zone_of};
@@ -22,7 +23,7 @@ use crate::series::Panel;
 
 pub(in crate::drawing) const OUT_OF_MEMORY: &str = "out of memory";
 /// The meaning of the bar of a node that accepts no new pods.
-pub(in crate::drawing) const CORDONED: &str = "cordoned";
+const CORDONED: &str = "cordoned";
 /// The name of the component that stands for all registries of images.
 const REGISTRY: &str = "registry";
 
@@ -34,6 +35,8 @@ pub(in crate::drawing) struct Component {
     pub bars: Vec<Bar>,
     /// Of a node, or of all in a zone: when the API server showed it as not ready.
     pub not_ready: Vec<Period>,
+    /// Of a node: its conditions such as `MemoryPressure`.
+    pub pressures: Vec<(&'static str, Period)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,6 +48,17 @@ pub(in crate::drawing) enum Part {
     Node,
 }
 
+impl Part {
+    /// Whether both are replicas of one component of the control plane.
+    pub fn is_peer_of(self, other: Part) -> bool {
+        use Agent::{ApiServer, ControllerManager, Etcd, Scheduler};
+        let Part::Process(own @ (ApiServer(_) | ControllerManager(_) | Etcd(_) | Scheduler(_))) = self else {
+            return false;
+        };
+        matches!(other, Part::Process(agent) if discriminant(&agent) == discriminant(&own))
+    }
+}
+
 /// A period in which a component did not work as it should.
 #[derive(Clone, Debug)]
 pub(in crate::drawing) struct Outage {
@@ -54,8 +68,6 @@ pub(in crate::drawing) struct Outage {
     pub kind: Option<FaultKind>,
     /// For readers: `down`, `hangs`, `slow (2s)`.
     pub what: String,
-    /// The sentence of a fault that is more than its component and [`Self::what`].
-    pub whole: Option<String>,
     pub period: Period,
     /// When it worked again: after the period, a process may have to wait for its lease.
     pub resumed: u64,
@@ -66,29 +78,12 @@ pub(in crate::drawing) struct Outage {
     pub emerged: Option<&'static str>,
     /// The nodes that had no power.
     pub nodes: Vec<String>,
-    /// The nodes that were hit in another way.
-    pub troubled: BTreeSet<String>,
-    /// Whether it is one of kube-proxy alone, which leaves the pods of its node as they are.
-    pub is_of_proxy: bool,
-    /// Those that a fault of pods has struck; empty if they are not known.
-    pub workloads: Vec<Subject>,
 }
 
 impl Outage {
-    pub fn is_of_nodes(&self) -> bool {
-        !self.nodes.is_empty() || !self.troubled.is_empty()
-    }
-
-    /// Whether it is a fault of a workload's pods, or of a node that has one of them, as far as that is known.
-    pub fn strikes(&self, workload: &Workload) -> bool {
-        if self.kind == Some(FaultKind::Pods) {
-            return self.workloads.is_empty() || self.workloads.contains(&workload.account.subject);
-        }
-        if !self.is_of_nodes() || self.is_of_proxy {
-            return false;
-        }
-        let mut nodes = workload.pods_in((self.period.0, self.resumed + 1)).filter_map(|pod| pod.node.as_ref());
-        !workload.has_all_pods || nodes.any(|node| self.nodes.contains(node) || self.troubled.contains(node))
+    /// Why a process has ended by itself.
+    pub fn name_ending(&self) -> Option<&'static str> {
+        self.emerged.or(self.lost_lease.then_some("lease lost"))
     }
 }
 
@@ -197,6 +192,7 @@ impl Reader {
             all.node(name, &node, known);
         }
 
+        all.add_peers();
         all.outages.shared_sort_by_key(|outage| outage.period.0);
         (all.components, all.outages)
     }
@@ -268,9 +264,26 @@ struct Assembly<'a> {
 impl Assembly<'_> {
     fn place(&mut self, part: Part, name: &str) -> usize {
         *self.places.entry((part, name.to_owned())).or_insert_with(|| {
-            self.components.push(Component { name: name.to_owned(), part, bars: Vec::new(), not_ready: Vec::new() });
+            self.components.push(Component {
+                name: name.to_owned(),
+                part,
+                bars: Vec::new(),
+                not_ready: Vec::new(),
+                pressures: Vec::new(),
+            });
             self.components.len() - 1
         })
+    }
+
+    /// The other replicas of a process that something has happened to.
+    fn add_peers(&mut self) {
+        let struck = Vec::from_iter(self.components.iter().map(|component| component.part));
+        let members = (0..self.setup.etcd_members).map(process::Process::Etcd);
+        for agent in members.chain(process::Process::control_plane(self.setup)).map(|process| process.agent()) {
+            if struck.iter().any(|part| part.is_peer_of(Part::Process(agent))) {
+                self.place(Part::Process(agent), &deeds::name(self.setup, agent));
+            }
+        }
     }
 
     fn closed(&self, (start, end): Period) -> Period {
@@ -289,16 +302,12 @@ impl Assembly<'_> {
             component,
             kind,
             what,
-            whole: None,
             period,
             resumed,
             injected: true,
             lost_lease: false,
             emerged: None,
             nodes,
-            troubled: BTreeSet::new(),
-            is_of_proxy: false,
-            workloads: Vec::new(),
         });
         &mut self.outages[place]
     }
@@ -331,10 +340,7 @@ impl Assembly<'_> {
             let next = process.down.get(number + 1).map_or(self.end, |next| next.0.0);
             let leads = process.leads.iter().copied().find(|at| (down.1..=next).contains(at));
             let resumed = leads.or(elects.then_some(next)).unwrap_or(down.1).min(self.end);
-            let node = node_of(agent, self.setup);
             let outage = self.outage(place, *down, Some(FaultKind::Down), "down");
-            outage.troubled.extend(node.map(str::to_owned));
-            outage.is_of_proxy = matches!(agent, Agent::KubeProxy(_));
             outage.resumed = resumed.max(outage.period.1);
             outage.injected = injected.iter().any(|fault| overlap(*fault, (down.0, down.0)));
             outage.lost_lease = *how == Some(Ending::LeaseLost);
@@ -344,7 +350,7 @@ impl Assembly<'_> {
                 _ => None,
             };
 
-            if let Some(cause) = outage.emerged.or(outage.lost_lease.then_some("lease lost")) {
+            if let Some(cause) = outage.name_ending() {
                 let bar = self.components[place].bars.last_mut().expect("an outage has a bar");
                 bar.labels.insert(0, cause.to_owned());
             }
@@ -374,12 +380,7 @@ impl Assembly<'_> {
 
         let place = self.place(part, &name);
         for period in periods {
-            let outage = self.outage(place, *period, kind, what);
-            // The lane "faults of deployment/db" cannot be the subject of a title.
-            outage.whole = (what == label || kind == Some(FaultKind::Pods)).then(|| label.to_owned());
-            outage.troubled = fault.targets.values().flatten().filter_map(Target::node).map(str::to_owned).collect();
-            outage.is_of_proxy = fault.targets.values().flatten().all(|target| matches!(target, Target::KubeProxy(_)));
-            outage.workloads.clone_from(&fault.workloads);
+            self.outage(place, *period, kind, what);
         }
     }
 
@@ -441,5 +442,8 @@ impl Assembly<'_> {
         let component = &mut self.components[place];
         component.bars.splice(0..0, bars);
         component.not_ready = not_ready;
+        for (pressure, periods) in &node.pressures {
+            component.pressures.extend(periods.iter().map(|period| (*pressure, *period)));
+        }
     }
 }

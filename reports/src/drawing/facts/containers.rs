@@ -12,7 +12,7 @@ use crate::account::details::{self, Role};
 use crate::drawing::Period;
 
 pub(in crate::drawing) const PRE_STOP: &str = "preStop";
-pub(in crate::drawing) const POST_START: &str = "postStart";
+const POST_START: &str = "postStart";
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::drawing) struct Inside {

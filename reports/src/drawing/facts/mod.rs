@@ -10,6 +10,7 @@ mod components;
 mod containers;
 mod cron_jobs;
 mod deeds;
+mod edits;
 mod elections;
 mod numbers;
 mod objects;
@@ -17,7 +18,7 @@ mod shares;
 mod traffic;
 mod workloads;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ::objects::Key;
@@ -30,8 +31,8 @@ use trace_file::jsonl::PresentPod;
 
 pub(super) use self::actions::{Action, Actions};
 pub(super) use self::commands::{Command, Refusal, Write, stores};
-pub(super) use self::components::{CORDONED, Component, OUT_OF_MEMORY, Outage, Part};
-pub(super) use self::containers::{BackOff, Container, POST_START, PRE_STOP, Probe, Run};
+pub(super) use self::components::{Component, OUT_OF_MEMORY, Outage, Part};
+pub(super) use self::containers::{BackOff, Container, PRE_STOP, Probe, Run};
 pub(super) use self::cron_jobs::{CronJob, Job, JobState};
 pub(super) use self::deeds::{Actor, Deed, Done, ETCD, is_of_provisioner, name as name_component};
 pub(super) use self::elections::{Elections, Lease, RaftRole, Renewals};
@@ -45,6 +46,7 @@ use crate::from_trace::nodes::{NodeUse, Nodes};
 use crate::from_trace::{self, AccountBuilder, Reported};
 use crate::history::History;
 use crate::series::Panel;
+use crate::story::origins::{LedTo, Origins};
 use crate::timeline::Mark;
 
 /// A script often ends at the very instant of the change that it has waited for. That last state gets this length, so
@@ -52,8 +54,6 @@ use crate::timeline::Mark;
 const LAST: Duration = Duration::from_nanos(2);
 /// The end of a period that has not ended yet.
 const OPEN: u64 = u64::MAX;
-/// Limit on the words of marks, notes and expectations that are kept.
-const WORDS: usize = 20_000;
 
 #[derive(Clone, Debug)]
 pub(super) struct Facts {
@@ -87,8 +87,8 @@ pub(super) struct Facts {
     /// By node; empty unless there are several zones.
     pub zones: BTreeMap<String, String>,
     pub panels: Vec<Panel>,
-    /// The words of marks, notes and expectations. Objects that they name are drawn before others.
-    pub mentioned: BTreeSet<String>,
+    /// The recorded links from commands and faults to their effects, in the order of the effects.
+    pub links: Vec<LedTo>,
 }
 
 /// A change of the replicas: the instant, from, to.
@@ -124,11 +124,6 @@ impl Held {
 }
 
 impl Facts {
-    /// Whether the available pods of all workloads are known, if only as numbers.
-    pub fn counts_all_pods(&self) -> bool {
-        !self.account.is_partial || self.knows_all_pods
-    }
-
     /// The commands that began in a period and were meant to change something.
     pub fn changes(&self, period: Period) -> impl DoubleEndedIterator<Item = &Command> + Clone {
         self.commands_in(period).iter().filter(|command| command.changes)
@@ -153,6 +148,10 @@ impl Facts {
             || edges.any(|at| within(at, period))
             || noticed.any(|not_ready| within(not_ready.0, period))
             || self.own_workloads().any(|(_, workload)| workload.changes(period).next().is_some())
+    }
+
+    pub fn has_outage(&self, period: Period) -> bool {
+        self.outages.iter().any(|outage| outage.period.0 < period.1 && period.0 <= outage.period.1)
     }
 
     pub fn is_api_server_down(&self, at: u64) -> bool {
@@ -185,11 +184,6 @@ impl Facts {
         self.own_workloads().filter(|(_, workload)| self.account.is_partial || workload.account.pods.last().is_some())
     }
 
-    /// The pods of users, each after the place of its workload and that workload.
-    pub fn own_pods(&self) -> impl Iterator<Item = (usize, &Workload, &Pod)> + Clone {
-        self.own_workloads().flat_map(|(place, workload)| workload.pods.iter().map(move |pod| (place, workload, pod)))
-    }
-
     /// The workloads of users, with their places.
     pub fn own_workloads(&self) -> impl Iterator<Item = (usize, &Workload)> + Clone {
         self.workloads.iter().enumerate().filter(|(_, workload)| !workload.is_system())
@@ -202,7 +196,7 @@ pub struct Observer<'a> {
     window: Window,
     reported: Reported,
     marks: Vec<Mark>,
-    mentioned: BTreeSet<String>,
+    origins: Origins,
     commands: commands::Reader,
     components: components::Reader,
     deeds: deeds::Reader,
@@ -230,7 +224,7 @@ impl<'a> Observer<'a> {
             window,
             reported: Reported::new(setup),
             marks: Vec::new(),
-            mentioned: BTreeSet::new(),
+            origins: Origins::default(),
             commands: commands::Reader::default(),
             components: components::Reader::default(),
             deeds: deeds::Reader::default(),
@@ -248,14 +242,16 @@ impl<'a> Observer<'a> {
 
     /// Handles the next record.
     pub fn take(&mut self, record: &Record) {
-        let Some(at) = self.window.at(record.at).filter(|_| self.reported.is_new(record)) else { return };
+        let Some(at) = self.window.at(record.at) else { return };
+        let is_new = self.reported.is_new(record);
+        self.origins.take(at, record, is_new);
+        if !is_new {
+            return;
+        }
+
         let note = &record.note;
         match (&note.what, &note.object) {
-            (What::Mark { text }, _) => {
-                self.marks.push(Mark { at, label: text.to_string() });
-                mention(&mut self.mentioned, text);
-            }
-            (What::Remark { text }, None) => mention(&mut self.mentioned, text),
+            (What::Mark { text }, _) => self.marks.push(Mark { at, label: text.to_string() }),
             (What::Request { .. } | What::Exited { .. }, _) => self.full = true,
             (What::Scaling(scaling), Some((_, key))) => {
                 let new =
@@ -288,13 +284,13 @@ impl<'a> Observer<'a> {
         self.derived.take(record);
     }
 
-    pub(super) fn finish(mut self, account: Option<Account>, panels: Vec<Panel>, expectations: &[String]) -> Facts {
+    pub(super) fn finish(mut self, account: Option<Account>, panels: Vec<Panel>) -> Facts {
         let end = self.window.end.since(self.window.zero).as_nanos();
-        expectations.iter().for_each(|text| mention(&mut self.mentioned, text));
         let commands = self.commands.finish(end, self.full);
 
         if let Some((pod, at)) = self.derived.ready_in_etcd() {
             self.workloads.pod_became_ready(pod, *at);
+            self.origins.note_ready(at.since(self.window.zero).as_nanos(), pod);
         }
         let derived = self.derived.finish();
         let leaders = components::leaders(&derived, account.as_ref(), &panels);
@@ -335,7 +331,7 @@ impl<'a> Observer<'a> {
             nodes: self.nodes.finish(),
             zones: list_zones(self.setup),
             panels,
-            mentioned: self.mentioned,
+            links: self.origins.finish(),
         }
     }
 }
@@ -344,11 +340,4 @@ fn list_zones(setup: &Setup) -> BTreeMap<String, String> {
     let zones = setup.nodes.iter().filter_map(|node| Some((node.name.to_string(), from_trace::zone_of(node)?.into())));
     let zones: BTreeMap<String, String> = zones.collect();
     if zones.values().min() == zones.values().max() { BTreeMap::new() } else { zones }
-}
-
-fn mention(words: &mut BTreeSet<String>, text: &str) {
-    let found = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-');
-    for word in found.filter(|word| (1..64).contains(&word.len())).take(WORDS.saturating_sub(words.len())) {
-        words.insert(word.to_owned());
-    }
 }

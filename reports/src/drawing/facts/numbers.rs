@@ -3,7 +3,7 @@
 use objects::Kind;
 
 use super::{Autoscaler, State, Workload, counts};
-use crate::account::{self, Pods, Reason, RolloutState};
+use crate::account::{self, Pods, RolloutState, Subject};
 use crate::drawing::Period;
 use crate::drawing::model::Steps;
 use crate::duration::SECOND;
@@ -85,7 +85,7 @@ impl Workload {
     }
 
     /// The number of pods that exist and do not serve, as far as it is known.
-    pub(super) fn missed(&self, end: u64) -> Steps {
+    pub fn missed(&self, end: u64) -> Steps {
         if self.kind != Kind::Pod || !self.pods.is_empty() {
             return counts(self.pods.iter(), end, State::is_missed);
         }
@@ -96,24 +96,39 @@ impl Workload {
         life.map(|(at, ready)| (*at, u64::from(*ready == 0))).chain(gone.map(|at| (at, 0))).collect()
     }
 
-    /// Whether one of its pods was on a node that lost power at an instant.
-    pub fn loses_power(&self, at: u64) -> bool {
-        let lost = self.account.removals.iter().filter(|(reason, _)| matches!(reason, Reason::NodeLost { .. }));
-        let mut states = self.pods.iter().flat_map(|pod| &pod.states);
+    /// The periods in which fewer pods were ready than desired, or in which a pod without an owner was not ready.
+    pub fn list_shortages(&self, end: u64) -> Vec<Period> {
+        let mut steps = Vec::new();
+        if self.kind == Kind::Pod {
+            steps.extend(self.missed(end).into_iter().map(|(at, missed)| (at, missed > 0)));
+        } else if self.kind != Kind::Job {
+            steps.extend(self.account.pods.changes().iter().map(|(at, pods)| (*at, pods.is_short())));
+        }
+        steps.dedup_by_key(|step| step.1);
 
-        lost.flat_map(|(_, removals)| removals).any(|removal| removal.at == at)
-            || states.any(|(period, state)| *state == State::NodeDown && period.0 == at)
+        let ends = steps.iter().skip(1).map(|next| next.0).chain([end]);
+        steps.iter().zip(ends).filter(|(step, _)| step.1).map(|(step, end)| (step.0, end)).collect()
+    }
+
+    /// The state of a node's own add-ons and of the control plane's pods only repeats that of the node or the process.
+    pub fn has_own_troubles(&self) -> bool {
+        !self.is_system() || !self.is_static_pod && self.kind != Kind::DaemonSet
+    }
+
+    /// `deployment/web`, as `wavetank why` takes it. The namespace follows only if the name alone could mislead.
+    pub fn name_with_kind(&self) -> String {
+        let own = &self.account.subject.kind;
+        let kind = if own.is_empty() { self.kind.name() } else { own };
+        if self.is_system() || *self.name() != *self.key.name {
+            return Subject::new(kind, &self.key).to_string();
+        }
+        format!("{}/{}", kind.to_lowercase(), self.key.name)
     }
 
     /// Whether it had pods in a period, or should have had some.
     pub fn exists_in(&self, (start, end): Period) -> bool {
         let mut numbers = self.account.pods.during(start..end);
         numbers.any(|(_, pods)| pods.available > 0 || pods.is_short()) || self.pods_in((start, end)).next().is_some()
-    }
-
-    /// The number of pods that it has had in the run.
-    pub fn size(&self) -> usize {
-        self.pods.len().max(self.account.created.len())
     }
 }
 

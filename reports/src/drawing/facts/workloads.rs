@@ -82,8 +82,6 @@ pub(in crate::drawing) struct Incidents {
     pub restarts: Vec<u64>,
     /// The messages of failed attempts to schedule it, each with the time at which it first came.
     pub unschedulable: Vec<(u64, Arc<str>)>,
-    /// How many nodes fitted, and how many there were.
-    pub fit: Option<(u32, u32)>,
     /// When and why its kubelet evicted or rejected it, or the scheduler preempted it.
     pub rejected: Option<(u64, String)>,
     /// From a failed pull to the next start of a container, if there is one.
@@ -94,8 +92,6 @@ pub(in crate::drawing) struct Incidents {
     pub terminated: Option<u64>,
     pub mount_failed: bool,
     pub attach_failed: bool,
-    /// The resource for lack of which it was evicted.
-    pub shortage: Option<String>,
     pub inside: Inside,
 }
 
@@ -174,12 +170,6 @@ impl Pod {
         self.states.iter().find(|(period, _)| period.0 < at && at <= period.1).map(|(_, state)| *state)
     }
 
-    /// The period in which it existed and could not pull an image.
-    pub fn without_image(&self) -> Option<Period> {
-        let end = self.first(State::Terminating).map_or(self.life().1, |leaving| leaving.0);
-        self.incidents.pull_failed.map(|failed| (failed.0, failed.1.min(end))).filter(|failed| failed.0 < failed.1)
-    }
-
     /// The period in which its kubelet could not create a container, and why.
     pub fn without_container(&self) -> Option<(Period, &str)> {
         let (at, why) = self.incidents.create_failed.as_ref()?;
@@ -251,31 +241,12 @@ impl Workload {
         self.versions > 1 && numbers.next().is_some_and(|first| numbers.any(|other| other != first))
     }
 
-    /// If a user has created a pod again under one name: the pods of that name in a period. They are unrelated.
-    pub fn list_namesakes(&self, period: Period) -> Vec<&Pod> {
-        if self.kind != Kind::Pod || self.is_static_pod || self.pods_in(period).nth(1).is_none() {
-            return Vec::new();
-        }
-        self.pods_in(period).collect()
-    }
-
     pub fn is_system(&self) -> bool {
         self.key.namespace.starts_with(SYSTEM) || &*self.key.namespace == "local-path-storage"
     }
 
     pub fn ready_at(&self, at: u64) -> u64 {
         value_at(&self.ready, at)
-    }
-
-    /// The ready pods at the end of a period: a fault at that very instant belongs to the next one.
-    pub fn ready_before(&self, end: u64) -> u64 {
-        self.ready_at(end.saturating_sub(1))
-    }
-
-    /// The smallest number of ready pods in a period.
-    pub fn fewest_ready(&self, (start, end): Period) -> u64 {
-        let inside = self.ready.iter().filter(|step| start < step.0 && step.0 < end);
-        inside.map(|step| step.1).fold(self.ready_at(start), u64::min)
     }
 
     pub fn pods_in(&self, period: Period) -> impl Iterator<Item = &Pod> + Clone {
@@ -437,18 +408,14 @@ impl Reader {
                 self.note(key, |incidents| incidents.attach_failed = true);
             }
             What::Schedule(scheduling) => self.note(key, |incidents| match scheduling.node {
-                Some(_) => incidents.fit = scheduling.explanation.as_ref().map(|why| (why.fitting, why.nodes)),
+                Some(_) => {}
                 None if incidents.unschedulable.last().is_some_and(|(_, last)| *last == scheduling.message) => {}
                 None => incidents.unschedulable.push((at, scheduling.message.clone())),
             }),
-            What::Event { reason, message, .. }
+            What::Event { reason, .. }
                 if matches!(&**reason, "Evicted" | "Preempted") || reason.starts_with("OutOf") =>
             {
-                let resource = message.split_once("low on resource: ").and_then(|(_, rest)| rest.split('.').next());
-                self.note(key, |incidents| {
-                    incidents.rejected = Some((at, reason.to_string()));
-                    incidents.shortage = resource.map(str::to_owned);
-                });
+                self.note(key, |incidents| incidents.rejected = Some((at, reason.to_string())));
             }
             _ => {}
         }

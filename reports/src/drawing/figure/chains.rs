@@ -8,12 +8,11 @@ use std::iter::successors;
 use protocol::client::Agent;
 
 use crate::drawing::facts::{Action, Facts};
-use crate::drawing::findings::Topic;
 use crate::drawing::model::{Body, Chart, Moment, Step};
 use crate::drawing::rows::Choice;
 use crate::drawing::within;
 
-/// Of more chains than this, only the one at the chart's subject is numbered.
+/// Of more chains than this, only the first is numbered.
 const MAX_CHAINS: usize = 4;
 /// Unless one chain has so many steps, numbers would only distract from the subject of the chart.
 const MIN_STEPS: usize = 3;
@@ -35,11 +34,6 @@ struct Station<'a> {
 
 /// `paths` has the name that each row has in the catalogue.
 pub(super) fn number_steps(chart: &mut Chart, paths: &[&str], choice: &Choice<'_>) {
-    // The change that succeeds later must not outshine the refused one.
-    if choice.topic == Some(Topic::Refusal) {
-        return;
-    }
-
     let mut chains = find_chains(&list_stations(chart, paths, choice.facts), choice);
     if chains.iter().all(|(_, places)| places.len() < MIN_STEPS) {
         return;

@@ -6,24 +6,26 @@ use std::collections::BTreeSet;
 use go::time::format_duration;
 use kernel::sort::SharedSort;
 
+use super::changed::choose_rows;
 use super::names::{Catalogue, PODS, distinct, folded, or_else};
 use super::section::Section;
-use super::view::View;
-use super::{Bracket, Colors, Description, Preset, Rows, Run, Span, palette, pods};
+use super::{Bracket, Colors, Description, Preset, Rows, Run, Span, palette, pods, quiet};
 use crate::drawing::model::{Body, Group};
-use crate::drawing::rows::{self, OTHER_PODS, Room};
-use crate::drawing::{Period, findings, words};
+use crate::drawing::rows::{OTHER_PODS, Pods, Room, list_controllers};
+use crate::drawing::summary::{Statement, Summary};
+use crate::drawing::words;
 use crate::short_names::shorten_pods;
+use crate::story::list_differing_counts;
 
 /// The height of a plot that has to make room. [rows]
-const LOW: f64 = 2.0;
+pub(super) const LOW: f64 = 2.0;
 /// With all details, more pods than this are counted.
 const SINGLE_PODS: usize = 80;
 
 /// The description with its heading, rows and brackets. `room` is that of each run.
 pub(super) fn complete(
     given: &Description,
-    views: &[View<'_>],
+    summaries: &[Summary],
     catalogues: &[Catalogue<'_>],
     room: Room,
 ) -> Description {
@@ -32,12 +34,10 @@ pub(super) fn complete(
     let is_single = catalogues.len() == 1;
     let mut full = Description { lanes: Vec::new(), ..given.clone() };
 
-    if given.title.is_none() {
-        let (title, subtitle) = heading(views);
-        full.title = Some(title);
-        full.subtitle = given.subtitle.clone().or(Some(subtitle).filter(|text| !text.is_empty()));
-    } else if given.has_finding_below {
-        full.subtitle = Some(heading(views).0);
+    full.title.get_or_insert_with(|| find_title(catalogues));
+    let has_statements = given.subtitle.is_none() && (given.title.is_none() || given.has_finding_below);
+    if has_statements {
+        full.subtitle = Some(write_subtitle(given, summaries, catalogues)).filter(|text| !text.is_empty());
     }
     full.colors = full.colors.or_else(|| palette::find_colors(first.choice.facts, &given.palette));
 
@@ -47,21 +47,21 @@ pub(super) fn complete(
         (_, Some(preset)) => of_preset(first, preset, room),
         _ if !is_single => compared(catalogues, room),
         _ if given.by.is_some() => with_single_pods(first, room),
-        _ => of_lesson(first, room),
+        _ => choose_rows(first, room),
     });
-    if !given.has_rows() && !is_single && catalogues.iter().any(|catalogue| has_versions(catalogue, &full)) {
+    if !given.has_rows() && preset.is_none() && catalogues.iter().any(|it| Pods::of(it.choice).has_two_versions()) {
         full.colors = full.colors.or(Some(Colors::Version));
     }
     for catalogue in catalogues {
         shrink(&mut full, catalogue, room.rows);
     }
 
-    // They measure what the title states.
-    if given.brackets.is_none() && is_single && preset.is_none() && (given.title.is_none() || !given.has_rows()) {
-        full.brackets = Some(brackets(first, &full));
+    if given.brackets.is_none() && is_single && preset.is_none() && has_statements && !given.has_rows() {
+        full.brackets = Some(Vec::from_iter(measure_subtitle(first, &summaries[0], &full)));
     }
     // The rules cannot know which wait the rows of an author are about.
-    full.cut = Some(is_single && given.cut.unwrap_or(!given.has_rows()));
+    let needs_cuts = || !given.has_rows() && quiet::needs_cuts(first.choice, &Section::of(first, &full).chart);
+    full.cut = Some(is_single && given.cut.unwrap_or_else(needs_cuts));
     full
 }
 
@@ -72,34 +72,38 @@ pub(super) fn common_mark(runs: &[Run<'_>]) -> Option<String> {
     labels.find(|label| !label.is_empty() && runs.iter().all(|run| has(run, label))).cloned()
 }
 
-fn heading(views: &[View<'_>]) -> (String, String) {
-    let own = |view: &View<'_>| {
-        let (title, subtitle) = findings::headline(&view.run.lessons.facts, &view.found, view.frame.shown);
-        (shorten_pods(&title), shorten_pods(&subtitle))
-    };
-    if let [only] = views {
-        return own(only);
+/// Runs with different titles are called by their names.
+fn find_title(catalogues: &[Catalogue<'_>]) -> String {
+    let mut titles = distinct(catalogues.iter().map(|it| it.choice.frame.find_title(it.choice.facts, it.run.name)));
+    if titles.len() == 1 {
+        titles.remove(0)
+    } else {
+        words::list(&Vec::from_iter(catalogues.iter().map(|it| it.run.name)))
     }
-
-    let names: Vec<&str> = views.iter().map(|view| view.run.name).collect();
-    let findings: Vec<String> = views.iter().map(|view| own(view).0).collect();
-    let subtitle = match &findings[..] {
-        [first, rest @ ..] if rest.iter().all(|other| other == first) => first.clone(),
-        [first, second] => format!("{}: {first}. {}: {second}", names[0], names[1]),
-        _ => String::new(),
-    };
-    (words::list(&names), subtitle)
 }
 
-fn of_lesson(catalogue: &Catalogue<'_>, room: Room) -> Vec<Rows> {
-    let choice = catalogue.choice;
-    let chosen = or_else(rows::chosen(choice, room), || rows::chosen(choice, Room { brief: false, ..room }));
+/// Two whole runs get the counts in which they differ.
+fn write_subtitle(given: &Description, summaries: &[Summary], catalogues: &[Catalogue<'_>]) -> String {
+    let mut parts = Vec::new();
+    if let [one, two] = catalogues
+        && given.from.is_none()
+        && given.to.is_none()
+    {
+        let counts = list_differing_counts([one, two].map(|it| &it.choice.facts.account), [one.run.name, two.run.name]);
+        for (subject, value) in counts.into_iter().take(2) {
+            parts.push(Statement::Count { subject, value, detail: None }.to_string());
+        }
+    }
 
-    let rows = chosen.into_iter().map(|(row, height)| {
-        let is_plot = catalogue.place_of(&row).is_none_or(|place| matches!(catalogue.row(place).body, Body::Plot(_)));
-        Rows { height: is_plot.then_some(tenths(height)), ..Rows::named(row) }
-    });
-    rows.collect()
+    let mut own = BTreeSet::from_iter(summaries.iter().map(Summary::write_subtitle));
+    if parts.is_empty() && own.len() == 1 {
+        parts.extend(own.pop_first());
+    } else if parts.is_empty() && catalogues.len() == 2 {
+        for (catalogue, summary) in catalogues.iter().zip(summaries) {
+            parts.extend(summary.choose_for_subtitle().first().map(|first| format!("{}: {first}", catalogue.run.name)));
+        }
+    }
+    shorten_pods(&parts.join(" · "))
 }
 
 fn tenths(height: f64) -> f64 {
@@ -112,10 +116,10 @@ fn all_pods(catalogue: &Catalogue<'_>) -> Option<Rows> {
     catalogue.pod(first).filter(|_| catalogue.has_content(first)).map(|_| Rows::named(PODS))
 }
 
-/// The rows of the finding, with pods that can be grouped.
+/// The default rows, with pods that can be grouped.
 fn with_single_pods(catalogue: &Catalogue<'_>, room: Room) -> Vec<Rows> {
-    let Some(pods) = all_pods(catalogue) else { return of_lesson(catalogue, room) };
-    let mut rows = of_lesson(catalogue, Room { brief: true, rows: room.rows / 2.0 });
+    let Some(pods) = all_pods(catalogue) else { return choose_rows(catalogue, room) };
+    let mut rows = choose_rows(catalogue, Room { brief: true, rows: room.rows / 2.0 });
     rows.retain(|rows| catalogue.place_of(&rows.row).is_some_and(|place| catalogue.row(place).group != Group::Pods));
     rows.push(pods);
     rows
@@ -153,7 +157,7 @@ fn of_preset(catalogue: &Catalogue<'_>, preset: &Preset, room: Room) -> Vec<Rows
     let rows = rows.map(|(name, _)| Rows::named(name)).chain(pods).collect();
 
     // A trace without single pods still has their numbers.
-    if preset.has_pods && preset.pods.is_none() { or_else(rows, || of_lesson(catalogue, room)) } else { rows }
+    if preset.has_pods && preset.pods.is_none() { or_else(rows, || choose_rows(catalogue, room)) } else { rows }
 }
 
 /// The first name, and those others whose rows fit into `room` if plots are at most `plot` high.
@@ -172,15 +176,19 @@ fn fitting(catalogues: &[Catalogue<'_>], names: Vec<String>, mut room: f64, plot
     kept
 }
 
-/// The same rows for all runs: what any of their findings is about. Replicas are counted.
+/// The same rows for all runs: what has changed in any of them. Replicas are counted.
 fn compared(catalogues: &[Catalogue<'_>], room: Room) -> Vec<Rows> {
     // With one seed, mostly the same pod is deleted or fails in each run, so its containers can be compared.
     let has_same_pods = catalogues.iter().all(|it| it.choice.facts.source == catalogues[0].choice.facts.source);
 
     let mut offered: Vec<(Group, String)> = Vec::new();
     for catalogue in catalogues {
-        let brief = of_lesson(catalogue, Room { brief: true, rows: room.rows * catalogues.len() as f64 });
-        let chosen = brief.iter().filter(|it| it.row != OTHER_PODS).filter_map(|it| catalogue.place_of(&it.row));
+        let own = choose_rows(catalogue, Room { brief: false, rows: room.rows * catalogues.len() as f64 });
+        let controllers = list_controllers(catalogue.choice);
+        let chosen = own
+            .iter()
+            .filter(|it| it.row != OTHER_PODS && it.name.is_none() && !controllers.contains(&it.row))
+            .filter_map(|it| catalogue.place_of(&it.row));
         let streams = catalogue.choice.facts.account.traffic.iter().take(2);
         let requests = streams.filter_map(|stream| catalogue.place_of(&format!("requests to {}", stream.name)));
         let pod = all_pods(catalogue).and_then(|pods| catalogue.select(&pods.row).ok()).map(|places| places[0]);
@@ -213,12 +221,6 @@ fn compared(catalogues: &[Catalogue<'_>], room: Room) -> Vec<Rows> {
     let mut kept = fitting(catalogues, ranked, room.rows, LOW + 0.5);
     kept.shared_sort_by_key(group);
     kept.into_iter().map(Rows::named).collect()
-}
-
-/// Whether the rows count pods of a later version.
-fn has_versions(catalogue: &Catalogue<'_>, description: &Description) -> bool {
-    let rows = description.rows.iter().flatten().filter_map(|rows| catalogue.place_of(&rows.row));
-    rows.flat_map(|row| pods::counted_in(catalogue, row)).any(|it| catalogue.pod(it).is_some_and(|pod| pod.version > 1))
 }
 
 /// Counts pods and lowers plots until the rows fit, where the description leaves that open. No row is dropped.
@@ -264,25 +266,23 @@ fn shrink(description: &mut Description, catalogue: &Catalogue<'_>, room: f64) {
     description.rows = Some(rows);
 }
 
-/// The periods that the main finding states, between events of the figure where it has them.
-fn brackets(catalogue: &Catalogue<'_>, description: &Description) -> Vec<Bracket> {
-    let Some(finding) = catalogue.choice.stated.first() else { return Vec::new() };
+/// The first period that the subtitle states, between events of the figure where it has them.
+fn measure_subtitle(catalogue: &Catalogue<'_>, summary: &Summary, description: &Description) -> Option<Bracket> {
     let shown = catalogue.choice.frame.shown;
+    let (start, end) = summary.choose_for_subtitle().iter().find_map(|statement| statement.find_measured())?;
+    if start < shown.0 || end - start < catalogue.choice.near || end > shown.1 {
+        return None;
+    }
+
+    // A nearby event will do if the bracket states the same length with it.
+    let length = end - start;
+    let is_harmless = |slack: &u64| words::time(length - 2 * slack) == words::time(length + 2 * slack);
+    let slack = [length / 200, length / 2_000].into_iter().find(is_harmless).unwrap_or(0);
+
     let finder = Section::with_rows(catalogue, description).finder();
-
-    let bracket = |((start, end), text): (Period, String)| {
-        // A nearby event will do if the bracket states the same length with it.
-        let length = end - start;
-        let is_harmless = |slack: &u64| words::time(length - 2 * slack) == words::time(length + 2 * slack);
-        let slack = [length / 200, length / 2_000].into_iter().find(is_harmless).unwrap_or(0);
-
-        let from = finder.name_of(start, slack, shown);
-        let found = finder.first(&from, shown).map_or(start, |event| event.at());
-        let to = Some(finder.name_of(end, slack, (found, shown.1))).filter(|to| *to != from);
-        Bracket { span: Span::Between { from, to: to.unwrap_or_else(|| format_duration(end)) }, text, row: None }
-    };
-
-    let measured = || finding.measure.map(|period| (period, String::new())).into_iter().collect();
-    let periods = or_else(finding.brackets.clone(), measured).into_iter();
-    periods.filter(|((start, end), _)| shown.0 <= *start && start < end && *end <= shown.1).map(bracket).collect()
+    let from = finder.name_of(start, slack, shown);
+    let found = finder.first(&from, shown).map_or(start, |event| event.at());
+    let to = Some(finder.name_of(end, slack, (found, shown.1))).filter(|to| *to != from);
+    let span = Span::Between { from, to: to.unwrap_or_else(|| format_duration(end)) };
+    Some(Bracket { span, text: String::new(), row: None })
 }

@@ -28,7 +28,7 @@ pub struct Description {
     pub cut: Option<bool>,
     /// The events at which the steps of a slide end; empty: a step for each mark.
     pub steps: Option<Vec<String>>,
-    /// Whether the main finding is the subtitle of the author's title.
+    /// Whether the generated subtitle stays although there is a `title`.
     pub has_finding_below: bool,
     /// With `by` node: whether the nodes of a zone are one group.
     pub by_zone: bool,
@@ -209,6 +209,12 @@ impl Description {
         let has_steps = self.steps.as_ref().is_some_and(|steps| !steps.is_empty());
         let has_remarks = !self.notes.is_empty() || !self.arrows.is_empty() || !self.stress.is_empty();
         self.has_rows() || has_events || has_steps || has_remarks
+    }
+
+    /// Whether the title or the subtitle has a value that is to be measured.
+    #[doc(hidden)]
+    pub fn has_measures(&self) -> bool {
+        self.title.iter().chain(&self.subtitle).any(|text| super::measures::has_measures(text))
     }
 
     pub(super) fn row_names(&self) -> impl Iterator<Item = &str> {

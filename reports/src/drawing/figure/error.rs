@@ -12,27 +12,78 @@ const LISTED: usize = 70;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum FigureError {
-    NoRow { name: String, known: Vec<String> },
-    NoPart { pod: String, name: String, known: Vec<String> },
-    NoField { object: String, name: String, known: Vec<String> },
-    NoObject { name: String, known: Vec<String> },
-    NoParticipant { name: String, known: Vec<String> },
-    NoLabel { name: String, known: Vec<String> },
-    NotColored { name: String, known: Vec<String> },
+    NoRow {
+        name: String,
+        known: Vec<String>,
+    },
+    NoPart {
+        pod: String,
+        name: String,
+        known: Vec<String>,
+    },
+    NoField {
+        object: String,
+        name: String,
+        known: Vec<String>,
+    },
+    NoObject {
+        name: String,
+        known: Vec<String>,
+    },
+    NoParticipant {
+        name: String,
+        known: Vec<String>,
+    },
+    NoLabel {
+        name: String,
+        known: Vec<String>,
+    },
+    NotColored {
+        name: String,
+        known: Vec<String>,
+    },
     NoColor(String),
     NoRowAt(String),
     NoHistory,
     NoTrace(Diagram),
-    Empty { diagram: Diagram, lacks: &'static str },
+    Empty {
+        diagram: Diagram,
+        lacks: &'static str,
+    },
     NotShown(String),
-    NoEvent { name: String, marks: Vec<String>, known: Vec<String> },
-    NoEventInRow { row: String, name: String, known: Vec<String> },
-    NotInTime { name: String, period: (u64, u64), instants: Vec<u64> },
+    NoEvent {
+        name: String,
+        marks: Vec<String>,
+        known: Vec<String>,
+    },
+    NoEventInRow {
+        row: String,
+        name: String,
+        known: Vec<String>,
+    },
+    NotInTime {
+        name: String,
+        period: (u64, u64),
+        instants: Vec<u64>,
+    },
     NoLength(String),
-    NoTime { from: u64, to: u64, end: u64 },
+    NoTime {
+        from: u64,
+        to: u64,
+        end: u64,
+    },
     NoSteps,
-    TooMany { what: &'static str, found: usize, limit: usize },
-    Names { names: usize, runs: usize },
+    TooMany {
+        what: &'static str,
+        found: usize,
+        limit: usize,
+    },
+    Names {
+        names: usize,
+        runs: usize,
+    },
+    #[doc(hidden)]
+    NoEnd(String),
 }
 
 impl fmt::Display for FigureError {
@@ -76,10 +127,11 @@ impl FigureError {
             FigureError::NotInTime { name, period: (from, to), .. } => {
                 format!("there is no {name:?} from {} to {}", short(*from), short(*to))
             }
-            FigureError::NoLength(name) => format!("{name:?} is an instant, so a bracket cannot be `over` it"),
+            FigureError::NoLength(name) => format!("{name:?} is an instant, so it has no length"),
             FigureError::NoTime { from, to, end } => {
                 format!("there is no time from {} to {}: the run lasts {}", short(*from), short(*to), short(*end))
             }
+            FigureError::NoEnd(start) => format!("the time from {start:?} has no end"),
             FigureError::NoSteps => "the figure has no marks, so it has no steps".to_owned(),
             FigureError::TooMany { what, found, limit } => {
                 format!("the figure would have {found} {what}, and the limit is {limit}")
@@ -126,7 +178,8 @@ impl FigureError {
             }
             FigureError::NotInTime { name, .. } if go::time::parse_duration(name).is_ok() => return None,
             FigureError::NotInTime { instants, .. } => happens(instants),
-            FigureError::NoLength(_) => "give the bracket `from` and `to`".to_owned(),
+            FigureError::NoLength(_) => "measure `from` one event `to` another".to_owned(),
+            FigureError::NoEnd(_) => "write {time from EVENT to EVENT}".to_owned(),
             FigureError::NoSteps => "call `mark` in the script, or list events in `steps`".to_owned(),
             FigureError::NoTime { .. } | FigureError::TooMany { .. } | FigureError::Names { .. } => return None,
         })

@@ -162,6 +162,24 @@ impl Finder<'_> {
         Ok(self.find(text, period)?[0])
     }
 
+    /// The periods of a state in the figure; at least one. A state that has not ended has no length to state.
+    pub fn find_ended(&self, state: &str) -> Result<Vec<Event>, FigureError> {
+        let period = self.catalogue.choice.frame.shown;
+        let mut events = self.find(state, period)?;
+        events.retain(|event| event.period.0 < event.period.1);
+        if events.is_empty() {
+            return Err(FigureError::NoLength(state.to_owned()));
+        }
+
+        events.retain(|event| event.period.1 < self.catalogue.choice.facts.end);
+        let instants = events.iter().map(|event| event.period.1).collect();
+        events.retain(|event| event.period.1 <= period.1);
+        if events.is_empty() {
+            return Err(FigureError::NotInTime { name: format!("end of {state}"), period, instants });
+        }
+        Ok(events)
+    }
+
     /// Marks, rows and labels may contain `: ` or `last` themselves, so each way to read the text is tried.
     fn look_up<'t>(&self, text: &'t str) -> Result<(Name<'t>, Vec<Event>), FigureError> {
         let (words, offset) = without_offset(text);

@@ -10,6 +10,7 @@ use super::names::{Catalogue, distinct, or_else};
 use crate::drawing::rows::{self, Entry};
 use crate::history::field::{list_conditions, list_fields, read_field};
 use crate::history::{History, Versions};
+use crate::short_names::shorten_pods;
 
 /// Between an object and its field. The keys of labels have slashes too, but no blanks.
 const SEPARATOR: &str = " / ";
@@ -17,6 +18,9 @@ const SEPARATOR: &str = " / ";
 const WRITES: &str = "writes";
 /// Limit on the objects of one name.
 const MAX_OBJECTS: usize = 200;
+/// Limit on the writes of commands whose fields a default chart compares, and on the fields of each.
+const MAX_EDITS: usize = 40;
+const MAX_FIELDS: usize = 3;
 
 /// A kind with or without a name: `pvc/data`, `Deployment web in shop`, `configmaps`.
 #[derive(Clone, Copy, Debug)]
@@ -93,6 +97,48 @@ pub(super) fn add_rows(catalogue: &mut Catalogue<'_>, name: &str) -> Result<Opti
     let mut known = if let Err(FigureError::NoPart { known, .. }) = parts { known } else { Vec::new() };
     known.extend(list_known_fields(objects[0]));
     Err(FigureError::NoField { object: object.to_owned(), name: field.to_owned(), known })
+}
+
+/// A field that a command has changed.
+pub(super) struct ChangedField {
+    /// `Deployment web / spec.template.spec.containers[app].image`
+    pub row: String,
+    /// `image of web`
+    pub label: String,
+}
+
+/// Adds the rows of the fields that the commands of the chart have changed.
+pub(super) fn add_changed(catalogue: &mut Catalogue<'_>) -> Vec<ChangedField> {
+    let facts = catalogue.choice.facts;
+    let Some(history) = facts.history.as_deref() else { return Vec::new() };
+    let writes =
+        facts.changes(catalogue.choice.frame.own).flat_map(|it| it.writes.iter().map(move |write| (it, write)));
+
+    let mut changed: Vec<ChangedField> = Vec::new();
+    for (command, write) in writes.filter(|(_, write)| !write.creates && !write.deletes).take(MAX_EDITS) {
+        let Some(versions) = history.find(write.kind.name(), &write.key) else { continue };
+        let mut fields = facts.list_changed_fields(command, write);
+        // The row of a node shows its taints and that it is cordoned. The name of an item is in the path.
+        fields.retain(|field| !(field.ends_with("].name") || write.kind == Kind::Node && field.starts_with("spec.")));
+        for field in fields.iter().take(MAX_FIELDS) {
+            for place in add_fields(catalogue, versions, field) {
+                let row = catalogue.paths[place].clone();
+                if changed.iter().all(|known| known.row != row) {
+                    let label = format!("{} of {}", shorten_field(field), shorten_pods(&write.key.name));
+                    changed.push(ChangedField { row, label });
+                }
+            }
+        }
+    }
+    changed
+}
+
+/// The path of a field within its container, `spec` or `metadata`.
+fn shorten_field(mut path: &str) -> &str {
+    while let Some(rest) = ["spec.", "template.", "metadata."].iter().find_map(|parent| path.strip_prefix(parent)) {
+        path = rest;
+    }
+    path.strip_prefix("containers[").and_then(|rest| rest.split_once("].")).map_or(path, |(_, rest)| rest)
 }
 
 /// `pv` is a part of many names, but means the kind.

@@ -1,6 +1,7 @@
 //! The one way from runs to a chart with a time axis: a description is completed, looked up in each run, and drawn.
 //!
 //! * `description` – what an author says; `defaults` – the rules that fill in the rest; `error` – what does not fit.
+//! * `changed` – the default rows; `measures` – the measured values in a title.
 //! * `view` – the time range; `names` – the rows of a name; `events` – the instants of a name.
 //! * `section` – the chart of one run; `pods` – their groups and colours; `quiet` – what may be cut out.
 //! * `fields` – the rows of objects and fields that an author names; `palette` – the author's colours.
@@ -8,12 +9,14 @@
 //! * `diagrams` – the kinds without a time axis, which use the same names and events.
 
 mod chains;
+mod changed;
 mod defaults;
 mod description;
 mod diagrams;
 mod error;
 mod events;
 mod fields;
+mod measures;
 mod names;
 mod object_names;
 mod palette;
@@ -34,9 +37,11 @@ use self::section::Section;
 pub(super) use self::view::View;
 use super::model::Chart;
 use super::rows::{Choice, Room};
+use super::summary::Summary;
 use super::{Lessons, Look, Period, draw};
 use crate::canvas::Scene;
 use crate::series::Panel;
+use crate::short_names::shorten_pods;
 use crate::size::Size;
 use crate::theme::Theme;
 use crate::timeline::{Band, Lane, Mark};
@@ -65,7 +70,7 @@ pub struct Extras {
     pub preset: Option<Preset>,
 }
 
-/// What a kind of chart shows, in place of what the findings ask for.
+/// What a kind of chart shows, in place of the default rows.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Preset {
@@ -161,6 +166,8 @@ impl<'a> Sheet<'a> {
         let catalogues: Vec<_> =
             views.iter().zip(&choices).map(|(view, it)| Catalogue::new(view.run, it, given)).collect();
 
+        let summaries = Vec::from_iter(views.iter().map(|it| Summary::of(&it.run.lessons.facts, it.frame.counted)));
+
         let height = match &views[0].run.extras.preset {
             Some(preset) if preset.is_unbounded => f64::INFINITY,
             None if !given.has_rows() => self.look.size.height().min(TALLEST),
@@ -170,11 +177,15 @@ impl<'a> Sheet<'a> {
         let mut room = height / row_of_each - 4.0 / views.len() as f64;
         loop {
             let rooms = Room { rows: room, brief: self.look.brief };
-            let mut description = defaults::complete(given, views, &catalogues, rooms);
+            let mut description = defaults::complete(given, &summaries, &catalogues, rooms);
             let sections: Vec<Section<'_>> = catalogues.iter().map(|it| Section::of(it, &description)).collect();
             check(&sections, given)?;
 
             let mut chart = self.chart(views, &sections, &description);
+            fill_in_heading(&mut chart, &sections, given)?;
+            if let [only] = &summaries[..] {
+                chart.statements = only.statements.iter().map(|it| shorten_pods(&it.to_string())).collect();
+            }
             palette::paint_chart(&mut chart, &description.palette, &self.theme)?;
             let scene = self.draw(&chart, &theme, height);
             if scene.height > height && room > 1.0 {
@@ -206,12 +217,23 @@ impl<'a> Sheet<'a> {
         Chart {
             title: description.title.clone().unwrap_or_default(),
             subtitle: description.subtitle.clone().unwrap_or_default(),
+            names_origin: description.zero.is_none() && !views[0].frame.is_section,
             source: if self.look.source { views[0].run.lessons.facts.source.clone() } else { String::new() },
             below: charts,
             workloads: palette::list_workloads(&views[0].run.lessons.facts),
             ..first
         }
     }
+}
+
+fn fill_in_heading(chart: &mut Chart, sections: &[Section<'_>], given: &Description) -> Result<(), FigureError> {
+    let finders = Vec::from_iter(sections.iter().map(Section::finder));
+    for (shown, own) in [(&mut chart.title, &given.title), (&mut chart.subtitle, &given.subtitle)] {
+        if let Some(own) = own {
+            *shown = measures::fill_in(own, &finders)?;
+        }
+    }
+    Ok(())
 }
 
 /// Without a mark, the pods of a run that ends well before another would seem to vanish.

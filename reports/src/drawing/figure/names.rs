@@ -28,6 +28,8 @@ pub(super) struct Catalogue<'a> {
     built: Vec<OnceCell<Box<Row>>>,
     /// The rows that exist only because the description names them.
     added: BTreeMap<String, Result<Vec<usize>, FigureError>>,
+    /// Empty if the author chooses the rows.
+    pub changed_fields: Vec<fields::ChangedField>,
 }
 
 impl<'a> Catalogue<'a> {
@@ -44,11 +46,23 @@ impl<'a> Catalogue<'a> {
 
         let paths = entries.iter().map(Entry::path).collect();
         let built = entries.iter().map(|_| OnceCell::new()).collect();
-        let mut catalogue = Catalogue { run, choice, entries, paths, fallbacks, built, added: BTreeMap::new() };
+        let mut catalogue = Catalogue {
+            run,
+            choice,
+            entries,
+            paths,
+            fallbacks,
+            built,
+            added: BTreeMap::new(),
+            changed_fields: Vec::new(),
+        };
         for name in description.row_names() {
             if let Some(found) = fields::add_rows(&mut catalogue, name).transpose() {
                 catalogue.added.insert(name.to_owned(), found);
             }
+        }
+        if !description.has_rows() {
+            catalogue.changed_fields = fields::add_changed(&mut catalogue);
         }
         catalogue
     }

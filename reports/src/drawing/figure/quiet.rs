@@ -1,13 +1,13 @@
 //! Where nothing happens: the periods that may be cut out, and the marks that need not be drawn.
 
-use objects::Kind;
-
-use crate::drawing::facts::{Deed, Facts};
 use crate::drawing::model::{Body, Chart, Group, Row};
 use crate::drawing::rows::Choice;
 use crate::drawing::{Period, overlap, within, words};
 use crate::meanings::Tone;
 use crate::timeline::Mark;
+
+/// Changes cannot be told apart in less than this part of the axis.
+const NARROW: u64 = 25;
 
 /// The periods to cut out. A wait may be the lesson although no row shows it, so the run is asked too.
 pub(super) fn idle(choice: &Choice<'_>, chart: &Chart) -> Vec<Period> {
@@ -22,25 +22,25 @@ pub(super) fn idle(choice: &Choice<'_>, chart: &Chart) -> Vec<Period> {
     let unsettled = choice.facts.own_workloads().flat_map(|(_, workload)| workload.unsettled.iter().copied());
     kept.extend(unsettled.filter(|wait| wait.1 < chart.shown.1));
     kept.extend(choice.facts.faults((0, chart.shown.1)).map(|outage| (outage.period.0, outage.resumed)));
-    kept.extend(choice.stated.iter().filter_map(|finding| finding.measure));
-    kept.extend(waits_for_deletions(choice.facts, chart.shown));
 
     kept.retain(|period| overlap(*period, chart.shown));
     crate::chart::idle(kept, chart.shown)
 }
 
-/// From the last command to each deletion by a controller, which may have waited for a toleration or a time to live.
-fn waits_for_deletions(facts: &Facts, shown: Period) -> Vec<Period> {
-    // A CronJob deletes old Jobs whenever a new one ends.
-    if facts.workloads.iter().any(|workload| workload.kind == Kind::Job && workload.family != workload.key) {
-        return Vec::new();
-    }
+/// Whether, on an uncut axis, each group of changes between the idle periods would be too narrow to see.
+pub(super) fn needs_cuts(choice: &Choice<'_>, chart: &Chart) -> bool {
+    let (start, end) = chart.shown;
+    let cuts = idle(choice, chart);
+    let mut changes = busy(&chart.rows, chart.shown);
+    changes.sort_unstable();
 
-    let deeds = facts.actors.iter().flat_map(|actor| &actor.deeds);
-    let deletions =
-        deeds.filter(|done| matches!((done.deed, done.kind), (Deed::Evicts, _) | (Deed::Deletes, Kind::Job)));
-    let instants = deletions.flat_map(|done| &done.times).map(|(period, _)| period.0).filter(|at| within(*at, shown));
-    instants.filter_map(|at| Some((facts.changes((0, at + 1)).next_back()?.start, at))).collect()
+    let count_cuts = |change: &Period| cuts.partition_point(|cut| cut.1 <= change.0);
+    let mut widest = 0;
+    for group in changes.chunk_by(|one, next| count_cuts(one) == count_cuts(next)) {
+        let last = group.iter().map(|change| change.1).fold(0, u64::max);
+        widest = widest.max(last.min(end).saturating_sub(group[0].0.max(start)));
+    }
+    0 < widest && widest < (end - start) / NARROW
 }
 
 /// The instants at which rows change, and the periods in which something is waited for.

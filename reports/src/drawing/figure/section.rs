@@ -52,12 +52,12 @@ impl<'a> Section<'a> {
 
     /// Without marks, brackets and notes.
     pub fn with_rows(catalogue: &'a Catalogue<'a>, description: &Description) -> Section<'a> {
-        let Choice { facts, frame, stated, .. } = catalogue.choice;
+        let Choice { facts, frame, .. } = catalogue.choice;
         let chart = Chart {
             shown: frame.shown,
             origin: frame.origin,
             is_last: frame.shown.1 >= facts.end,
-            focus: stated.first().map_or(frame.own.0, |finding| finding.period.0),
+            focus: frame.own.0,
             bands: catalogue.run.extras.preset.iter().flat_map(|preset| preset.bands.clone()).collect(),
             ..Chart::default()
         };
@@ -109,6 +109,10 @@ impl<'a> Section<'a> {
                 row.depth = row.depth.min(u8::from(row.group == Group::Pods));
             }
             if let (Body::Plot(plot), Some(height)) = (&mut row.body, wanted.height) {
+                // A note needs a line above the values, also in a low plot.
+                if height < plot.height.min(3.5) && !plot.notes.is_empty() {
+                    plot.reach = plot.reach.max(plot.largest(self.chart.shown) * 7 / 4);
+                }
                 plot.height = height;
             }
             row.has_own_scale = wanted.has_own_scale;
@@ -274,7 +278,10 @@ impl<'a> Section<'a> {
 
     fn add_bracket(&mut self, bracket: &Bracket, finder: &Finder<'_>) -> Result<(), FigureError> {
         let spans = match &bracket.span {
-            Span::Over(state) => self.over(state, finder)?,
+            Span::Over(state) => {
+                few(finder, state, self.chart.shown)?;
+                finder.find_ended(state)?
+            }
             Span::Between { from, to } => self.between(from, to, finder)?,
         };
 
@@ -318,24 +325,6 @@ impl<'a> Section<'a> {
             self.chart.arrows.push(model::Arrow { from, to: (to, effect.at()), text });
         }
         Ok(())
-    }
-
-    /// A state that has not ended has no length to state.
-    fn over(&self, state: &str, finder: &Finder<'_>) -> Result<Vec<Event>, FigureError> {
-        let period = self.chart.shown;
-        let mut events = few(finder, state, period)?;
-        events.retain(|event| event.period.0 < event.period.1);
-        if events.is_empty() {
-            return Err(FigureError::NoLength(state.to_owned()));
-        }
-
-        events.retain(|event| event.period.1 < self.catalogue.choice.facts.end);
-        let instants = events.iter().map(|event| event.period.1).collect();
-        events.retain(|event| event.period.1 <= period.1);
-        if events.is_empty() {
-            return Err(FigureError::NotInTime { name: format!("end of {state}"), period, instants });
-        }
-        Ok(events)
     }
 
     /// The end of a bracket is looked for after its start. Of several starts, the last ones may have none.
@@ -386,7 +375,7 @@ impl<'a> Section<'a> {
         let wide = self.catalogue.choice;
         let length = self.chart.shown.1 - self.chart.shown.0;
         let near = (u128::from(wide.near) * u128::from(length.saturating_sub(cut)) / u128::from(length)) as u64;
-        let choice = Choice { near, stated: wide.stated.clone(), ..*wide };
+        let choice = Choice { near, ..*wide };
         let catalogue = Catalogue::new(self.catalogue.run, &choice, description);
 
         let finer = Section::with_rows(&catalogue, description).chart.rows;

@@ -1,11 +1,10 @@
-//! The time range that a figure shows of a run, with the findings in it.
+//! The time range that a figure shows of a run.
 
 use super::events::{self, Event};
 use super::names::Catalogue;
 use super::section::Section;
 use super::{Description, FigureError, Rows, Run};
 use crate::drawing::Period;
-use crate::drawing::findings::{self, Finding};
 use crate::drawing::frame::{AFTER, BEFORE, Frame};
 use crate::drawing::rows::Choice;
 
@@ -18,19 +17,18 @@ pub type Range = (Option<u64>, Option<u64>);
 #[derive(Clone)]
 pub(in crate::drawing) struct View<'a> {
     pub run: &'a Run<'a>,
-    pub found: Vec<Finding>,
     pub frame: Frame,
 }
 
 impl<'a> View<'a> {
     /// The rules choose the ends that are not given.
     pub fn between(run: &'a Run<'a>, (from, to): Range) -> View<'a> {
-        let (found, asked) = run.lessons.lesson(from, to);
+        let own = run.lessons.frame(from, to);
         let frame = match &run.extras.preset {
-            Some(preset) => Frame::exactly(preset.shown),
-            None => Frame::of_run(&run.lessons.facts, &found, asked, (from.is_some(), to.is_some())),
+            Some(preset) => Frame { mark: own.mark, ..Frame::exactly(preset.shown) },
+            None => own,
         };
-        View { run, found, frame }
+        View { run, frame }
     }
 
     /// The range of the rules. It reaches to the start or the end of the run if the description names something there.
@@ -66,7 +64,7 @@ impl<'a> View<'a> {
     }
 
     pub(super) fn whole(run: &'a Run<'a>) -> View<'a> {
-        View { run, found: Vec::new(), frame: Frame::exactly(run.lessons.asked(None, None)) }
+        View { run, frame: Frame::exactly(run.lessons.asked(None, None)) }
     }
 
     /// About as many `letters` fit along the time axis.
@@ -74,8 +72,6 @@ impl<'a> View<'a> {
         Choice {
             facts: &self.run.lessons.facts,
             frame: &self.frame,
-            stated: self.found.first().into_iter().chain(findings::second(&self.found)).collect(),
-            topic: self.found.first().map(|finding| finding.topic),
             near: (self.frame.shown.1 - self.frame.shown.0) / letters * 3,
         }
     }

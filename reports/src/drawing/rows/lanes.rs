@@ -6,17 +6,14 @@ use kernel::sort::SharedSort;
 use objects::Kind;
 use protocol::client::Agent;
 
-use super::{BEFORE_PODS, CAUSE, Choice, EXTRA, Entry, NEEDED, Offer, failure, lane_of, leaders, moment};
+use super::{Choice, Entry, failure, lane_of, leaders, moment};
 use crate::canvas::RowSubject;
 use crate::drawing::facts::{Actor, Command, Component, Deed, Done, ETCD, Facts, Part, Refusal};
-use crate::drawing::findings::{Topic, What};
 use crate::drawing::model::{Bar, Group, Lane, Moment, Row};
 use crate::drawing::words::{count, noun, time};
 use crate::drawing::{Period, overlap, within};
 use crate::meanings::Tone;
 
-/// Limit on the lanes of components that were hit in the same way, such as the nodes of a zone.
-const ALIKE: usize = 4;
 const TOOLS: [&str; 2] = ["kubectl", "etcdctl"];
 const API_SERVER: &str = "API server";
 const EVICTIONS: &str = "evictions";
@@ -83,27 +80,20 @@ fn by_name(facts: &Facts) -> BTreeMap<&str, Known<'_>> {
     all
 }
 
-pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
-    let changes = || choice.facts.changes(choice.frame.own);
-    let is_of_etcd = choice.topic == Some(Topic::Database) && changes().any(|command| command.tool == "etcdctl");
-    let tools = TOOLS.into_iter().filter(|tool| *tool != "kubectl" || !is_of_etcd);
-    let priority = if matches!(choice.topic, Some(Topic::Command | Topic::Refusal)) { NEEDED } else { CAUSE + 5 };
-    let mut offers: Vec<Offer> = tools.map(|tool| (tool.to_owned(), priority)).collect();
-    let programs = real_programs(choice.facts.commands_in((0, choice.frame.own.1)));
-    offers.extend(programs.into_iter().map(|tool| (tool.to_owned(), priority)));
-
-    if changes().flat_map(|command| &command.refusals).any(|refusal| refusal.eviction) {
-        offers.push((EVICTIONS.to_owned(), CAUSE + 4));
+/// The commands, the refusals that they got, and the script's own controllers.
+pub(super) fn list_clients(choice: &Choice<'_>) -> Vec<String> {
+    let Choice { facts, frame, .. } = choice;
+    let mut names = Vec::from(TOOLS);
+    names.extend(real_programs(facts.commands_in((0, frame.own.1))));
+    if facts.changes(frame.own).flat_map(|command| &command.refusals).any(|refusal| refusal.eviction) {
+        names.push(EVICTIONS);
     }
-    if choice.topic == Some(Topic::Refusal) {
-        offers.push((API_SERVER.to_owned(), NEEDED));
-    }
-
-    let active =
-        choice.facts.actors.iter().filter(|actor| actor.agent == ETCD || deeds(choice, actor).next().is_some());
-    offers.extend(active.filter_map(|actor| Some((actor.name.clone(), actor_priority(choice, actor)?))));
-    offers.extend(components(choice));
-    offers
+    names.extend(refused(choice).next().map(|_| API_SERVER));
+    // The cluster autoscaler writes its status all the time. The lanes of the nodes show what it orders.
+    let custom =
+        facts.actors.iter().filter(|it| matches!(it.agent, Agent::Custom(_)) && it.name != "cluster-autoscaler");
+    names.extend(custom.filter(|actor| deeds(choice, actor).next().is_some()).map(|actor| actor.name.as_str()));
+    names.into_iter().map(str::to_owned).collect()
 }
 
 /// The names of the real programs that have worked on the cluster.
@@ -196,7 +186,7 @@ fn commands(choice: &Choice<'_>, tool: &str) -> Row {
     // etcdctl does not need the API server.
     let goes_around = |command: &Command| command.tool == "etcdctl" && facts.is_api_server_down(command.start);
     let matters = |command: &&Command| command.changes || is_hit(command) || goes_around(command);
-    let is_calm = choice.topic.is_none() && !all.iter().any(|command| matters(&command));
+    let is_calm = !facts.is_eventful(choice.frame.own) && !all.iter().any(|command| matters(&command));
     let shown: Vec<&Command> =
         all.iter().filter(|command| command.tool == tool && (is_calm || matters(command))).collect();
     let alike = |one: &&Command, next: &&Command| {
@@ -295,36 +285,27 @@ fn order(agent: Agent) -> u64 {
     }
 }
 
-/// The lanes of the components that something happened to.
-fn components(choice: &Choice<'_>) -> Vec<Offer> {
-    let (facts, shown) = (choice.facts, choice.frame.shown);
-    let outages = || facts.outages.iter().filter(|outage| overlap(outage.period, shown));
-    let injected: BTreeSet<usize> = outages().filter(|outage| outage.injected).map(|outage| outage.component).collect();
-    let in_zones = outages().filter(|outage| facts.components[outage.component].part == Part::Zone);
-    let in_zones: BTreeSet<&String> = in_zones.flat_map(|outage| &outage.nodes).collect();
-    let mut seen: BTreeMap<u32, usize> = BTreeMap::new();
-    let mut offers = Vec::new();
+/// The components that a fault has struck, their peers, and the others that something has happened to.
+pub(super) fn list_struck(choice: &Choice<'_>) -> [Vec<String>; 3] {
+    let Choice { facts, frame, .. } = choice;
+    let faults = || facts.outages.iter().filter(|outage| outage.injected && overlap(outage.period, frame.own));
+    let struck = BTreeSet::from_iter(faults().map(|outage| outage.component));
+    // The lane of a zone stands for its nodes.
+    let without_power = BTreeSet::from_iter(faults().flat_map(|outage| &outage.nodes));
+    let is_hit = |component: &&Component| component.bars.iter().any(|bar| overlap(bar.period, frame.own));
+
+    let mut names: [Vec<String>; 3] = Default::default();
+    let [direct, peers, others] = &mut names;
     for (place, component) in facts.components.iter().enumerate() {
-        let stated = choice.stated.iter().position(|finding| finding.components.contains(&place));
-        if !component.bars.iter().any(|bar| overlap(bar.period, choice.frame.own))
-            || stated.is_none() && in_zones.contains(&component.name)
-        {
-            continue;
+        if struck.contains(&place) {
+            direct.push(component.name.clone());
+        } else if is_hit(&component) {
+            others.extend((!without_power.contains(&component.name)).then(|| component.name.clone()));
+        } else if facts.components.iter().any(|other| component.part.is_peer_of(other.part) && is_hit(&other)) {
+            peers.push(component.name.clone());
         }
-        let is_visible = is_visible(choice, component);
-        let priority = match stated {
-            Some(rank) => NEEDED + 5 - rank as u32,
-            None if injected.contains(&place) => CAUSE + 10,
-            None if component.part == Part::Node && is_visible => BEFORE_PODS + 2,
-            None if is_visible => BEFORE_PODS + 4,
-            None => EXTRA,
-        };
-        let alike = seen.entry(priority).or_default();
-        *alike += 1;
-        let priority = if *alike > ALIKE { EXTRA - 10 } else { priority };
-        offers.push((component.name.clone(), priority));
     }
-    offers
+    names
 }
 
 fn is_visible(choice: &Choice<'_>, component: &Component) -> bool {
@@ -338,13 +319,12 @@ fn component_lane(choice: &Choice<'_>, name: &str, known: Known<'_>) -> Lane {
     let component = known.component.map(|place| &facts.components[place]);
     let is_hit = component.is_some_and(|it| it.bars.iter().any(|bar| overlap(bar.period, frame.own)));
     let is_store = known.actor.is_some_and(|actor| actor.agent == ETCD);
-    let is_refusal = choice.topic == Some(Topic::Refusal);
 
     let mut moments = known.actor.filter(|_| !(is_store && is_hit)).map_or(Vec::new(), |actor| moments(choice, actor));
-    if name == API_SERVER && (is_refusal || !is_hit) {
+    if name == API_SERVER && !is_hit {
         moments.extend(refused(choice).map(|(_, answer)| refusal(answer)));
     }
-    if is_store && is_refusal {
+    if is_store && !is_hit {
         let unstored = refused(choice).find(|(command, _)| command.writes.is_empty());
         moments.extend(unstored.map(|(_, refusal)| moment(refusal.at, &["stores nothing"])));
     }
@@ -357,7 +337,7 @@ fn component_lane(choice: &Choice<'_>, name: &str, known: Known<'_>) -> Lane {
 
     let roles = known.agent.map_or(Vec::new(), |agent| leaders::roles(facts, agent));
     let troubles = component.map_or(Vec::new(), troubles);
-    let only_deeds_matter = known.actor.is_some() && choice.topic != Some(Topic::Outage) && !moments.is_empty();
+    let only_deeds_matter = known.actor.is_some() && !facts.has_outage(frame.own) && !moments.is_empty();
     if !roles.is_empty() && (is_hit || !only_deeds_matter) {
         // Deeds and faults would hide the role, so they get a line below it.
         let faults = troubles.into_iter().filter(|bar| bar.tone == Tone::Broken);
@@ -368,7 +348,7 @@ fn component_lane(choice: &Choice<'_>, name: &str, known: Known<'_>) -> Lane {
     // That etcd is up is the point while the API server is not.
     let is_up = is_hit
         || component.is_some() && known.actor.is_none()
-        || is_store && !is_refusal && has_outage(choice, |agent| matches!(agent, Agent::ApiServer(_)));
+        || is_store && has_outage(choice, |agent| matches!(agent, Agent::ApiServer(_)));
     let life = facts.node_life(name.split_once([' ', '/']).map_or("", |(_, node)| node));
     let lane = lane_of(is_up.then(|| Bar::thin(life, "up")).into_iter().chain(troubles), moments);
 
@@ -410,46 +390,12 @@ fn deeds<'a>(choice: &Choice<'_>, actor: &'a Actor) -> impl Iterator<Item = &'a 
     actor.deeds.iter().filter(move |done| done.times.iter().any(|(at, _)| overlap(*at, own)))
 }
 
-/// The priority of a controller, a scheduler or the kubelets.
-fn actor_priority(choice: &Choice<'_>, actor: &Actor) -> Option<u32> {
-    let deeds = || deeds(choice, actor);
-    let is_of_pods = deeds().any(|done| has_pods(done.kind));
-    let is_step = matches!(choice.topic, None | Some(Topic::Command | Topic::Refusal | Topic::Objects));
-    // One command that starts pods has room for every station on the way.
-    let writing = choice.facts.changes(choice.frame.own).filter(|command| !command.writes.is_empty());
-    let is_simple = choice.stated.first().is_some_and(|finding| finding.is_start()) && writing.count() == 1;
-    let is_hit = |is_it| has_outage(choice, is_it);
-    // The way of a pod to its node is not the point of what happens inside of it, or of when it is due.
-    let is_aside = matches!(choice.topic, Some(Topic::Containers | Topic::CronJobs));
-
-    Some(match actor.agent {
-        // It writes its status all the time. The lanes of the nodes show what it orders.
-        Agent::Custom(_) if actor.name == "cluster-autoscaler" => return None,
-        Agent::Custom(_) => CAUSE,
-        _ if choice.is_measured() || is_aside => return None,
-        Agent::NamespaceController | Agent::GarbageCollector if is_step => BEFORE_PODS + 3,
-        ETCD if is_hit(|agent| matches!(agent, Agent::Etcd(_))) => return None,
-        ETCD if is_hit(|agent| matches!(agent, Agent::ApiServer(_))) => BEFORE_PODS + 5,
-        ETCD if choice.topic == Some(Topic::Refusal) => CAUSE,
-        ETCD if is_simple => EXTRA + 9,
-        ETCD => return None,
-        Agent::Kubelet(_) if is_simple => EXTRA + 8,
-        Agent::Kubelet(_) if is_step && deeds().any(|done| done.deed == Deed::Creates) => CAUSE,
-        Agent::Kubelet(_) if deeds().all(|done| done.deed != Deed::Evicts) => return None,
-        Agent::Scheduler(_) if choice.is_about(Topic::Scheduling) => CAUSE,
-        _ if is_of_pods && is_step => BEFORE_PODS + 1,
-        _ if is_of_pods
-            && deeds().any(|done| matches!(done.deed, Deed::Evicts | Deed::FailsToCreate | Deed::FindsNoNode)) =>
-        {
-            BEFORE_PODS
-        }
-        // Beside an outage or a decision of the scheduler, the usual way of a new pod only distracts.
-        _ if choice.topic == Some(Topic::Scheduling) => return None,
-        _ if choice.topic == Some(Topic::Outage) && choice.stated[0].what != What::Short => return None,
-        _ if is_of_pods => EXTRA + 5,
-        Agent::EndpointSliceController if choice.topic != Some(Topic::Objects) => EXTRA - 5,
-        _ => return None,
-    })
+/// The built-in controllers and schedulers that have written pods or their owners.
+pub(in crate::drawing) fn list_controllers(choice: &Choice<'_>) -> Vec<String> {
+    let controllers =
+        choice.facts.actors.iter().filter(|it| !matches!(it.agent, ETCD | Agent::Kubelet(_) | Agent::Custom(_)));
+    let active = controllers.filter(|actor| deeds(choice, actor).any(|done| has_pods(done.kind)));
+    active.map(|actor| actor.name.clone()).collect()
 }
 
 /// What an actor did, in bursts. Each is named after its most telling deeds.

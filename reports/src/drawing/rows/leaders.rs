@@ -1,18 +1,16 @@
 //! The holders of Leases, their renewals, and the roles of candidates and of etcd's members.
 
-use std::collections::BTreeSet;
-
 use kernel::sort::SharedSort;
 use objects::Key;
 use protocol::client::Agent;
 
-use super::{CAUSE, Choice, Entry, NEEDED, Offer, lane_of, moment, periods};
+use super::{Choice, Entry, lane_of, moment, periods};
 use crate::account::Account;
 use crate::canvas::RowSubject;
 use crate::drawing::facts::{Facts, Lease, Part, RaftRole, Renewals};
 use crate::drawing::model::{Bar, Group, Lane, Row};
+use crate::drawing::within;
 use crate::drawing::words::time;
-use crate::drawing::{overlap, within};
 use crate::meanings::Tone;
 
 const ETCD_LEADER: &str = "etcd leader";
@@ -65,34 +63,25 @@ fn names(lease: &Key) -> [String; 2] {
     ["lease", "renewals of"].map(|word| format!("{word} {}", lease.name))
 }
 
-/// Where the leader changes: who it is, and all who could be.
-pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
+/// The rows of the elections in which another replica has taken over.
+pub(super) fn list_changed(choice: &Choice<'_>) -> Vec<String> {
     let Choice { facts, frame, .. } = choice;
-    let elections = &facts.elections;
-    let stated = choice.stated.iter().flat_map(|finding| &finding.components);
-    let stated: BTreeSet<Part> = stated.map(|place| facts.components[*place].part).collect();
-    let mut offers = Vec::new();
-
-    let members: BTreeSet<u8> = facts.leaders.iter().filter_map(|leader| leader.1).collect();
-    if members.len() > 1 && periods(&facts.leaders, facts.end).filter(|it| overlap(it.0, frame.shown)).count() > 1 {
-        offers.push((ETCD_LEADER.to_owned(), CAUSE + 8));
+    let mut rows = Vec::new();
+    let has_several = facts.leaders.iter().any(|(_, leader)| *leader > Some(0)) || !facts.elections.raft.is_empty();
+    if has_several && facts.leaders.iter().skip(1).any(|(at, _)| within(*at, frame.shown)) {
+        rows.push(ETCD_LEADER.to_owned());
     }
-    if stated.iter().any(|part| matches!(part, Part::Process(Agent::Etcd(_)))) && !choice.is_measured() {
-        offers.extend(elections.raft.keys().map(|member| (elections.names[&Agent::Etcd(*member)].clone(), CAUSE + 6)));
-    }
-
-    let observed = facts.account.leaders.iter().filter(|_| !facts.has_full_trace);
-    let moved = observed.filter(|(_, holders)| holders.during(frame.shown.0..frame.shown.1).count() > 1);
-    offers.extend(moved.map(|(name, _)| (format!("lease {name}"), CAUSE + 6)));
-
-    for (key, lease) in &elections.leases {
-        let moves = lease.terms.windows(2).any(|pair| pair[0].1 != pair[1].1 && within(pair[1].0.0, frame.shown));
-        if moves && lease.candidates.iter().any(|agent| stated.contains(&Part::Process(*agent))) {
-            offers.extend(names(key).into_iter().zip([NEEDED, CAUSE + 6]));
-            offers.extend(lease.candidates.iter().map(|agent| (elections.names[agent].clone(), CAUSE + 6)));
+    for (name, holders) in &facts.account.leaders {
+        if !facts.has_full_trace && holders.during(frame.shown.0..frame.shown.1).count() > 1 {
+            rows.push(format!("lease {name}"));
         }
     }
-    offers
+    for (key, lease) in &facts.elections.leases {
+        if lease.terms.windows(2).any(|pair| pair[0].1 != pair[1].1 && within(pair[1].0.0, frame.shown)) {
+            rows.extend(names(key));
+        }
+    }
+    rows
 }
 
 fn etcd_leader(facts: &Facts) -> Lane {

@@ -7,7 +7,7 @@ use kernel::sort::SharedSort;
 use objects::Key;
 
 use super::states::draw_bars;
-use super::{BEFORE_PODS, CAUSE, Choice, EXTRA, Entry, Offer, lane_of, lanes, leaders, moment};
+use super::{Choice, Entry, lane_of, lanes, leaders, moment};
 use crate::account::NodeState;
 use crate::account::details::Attachment;
 use crate::canvas::RowSubject;
@@ -17,9 +17,6 @@ use crate::drawing::within;
 use crate::history::field::list_own_taints;
 use crate::history::state::State;
 use crate::meanings::Tone;
-
-/// Limit on the new or removed nodes, and on the disks, of a default chart.
-const OFFERED: usize = 4;
 
 pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     let facts = choice.facts;
@@ -58,7 +55,8 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     entries
 }
 
-pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
+/// The nodes that were added, tainted or removed, and the disks that were attached or detached.
+pub(super) fn list_changed(choice: &Choice<'_>) -> Vec<String> {
     let facts = choice.facts;
     let details = &facts.account.details;
     let is_shown = |at: u64| at > 0 && within(at, choice.frame.own);
@@ -69,19 +67,10 @@ pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
     let taints = facts.changes(choice.frame.own).filter(|command| command.verb == "taint");
     let tainted = taints.flat_map(|command| &command.writes).map(|write| &*write.key.name);
     let nodes: BTreeSet<&str> = ordered.chain(changed).map(String::as_str).chain(tainted).collect();
-    let mut offers: Vec<Offer> = nodes.into_iter().take(OFFERED).map(|name| (name.to_owned(), CAUSE + 3)).collect();
 
-    let is_awaited = facts.own_workloads().flat_map(|(_, one)| &one.pods).any(|pod| pod.incidents.attach_failed);
-    let disks = details
-        .attachments
-        .iter()
-        .filter(|one| is_awaited || is_shown(one.created) || one.deleted.is_some_and(is_shown));
-    let disks: BTreeSet<&str> = disks.map(|one| one.volume.as_str()).collect();
-    let priority = if is_awaited { BEFORE_PODS + 6 } else { EXTRA + 11 };
-    if disks.len() <= OFFERED {
-        offers.extend(disks.into_iter().map(|name| (format!("volume {name}"), priority)));
-    }
-    offers
+    let disks = details.attachments.iter().filter(|disk| is_shown(disk.created) || disk.deleted.is_some_and(is_shown));
+    let disks = BTreeSet::from_iter(disks.map(|disk| format!("volume {}", disk.volume)));
+    nodes.into_iter().map(str::to_owned).chain(disks).collect()
 }
 
 fn node(facts: &Facts, name: &str, component: Option<&Component>) -> Row {

@@ -1,11 +1,12 @@
 //! The catalogue of all rows that a run has, and the choice of those that its default chart shows.
 //!
-//! Each file lists `entries` for the catalogue, and `offers` some of them with a priority. The highest get the room.
+//! Each file lists `entries` for the catalogue, and names those of them that have changed in the time of a chart.
 //!
 //! * `lanes` – commands and components; `leaders` – Leases and Raft; `machines` – nodes and their disks.
 //! * `requests` – traffic; `plots` – other quantities; `objects` – their lives, and the Jobs of CronJobs.
 //! * `states` – the state of any object, and any field of it.
 //! * `pods` – pods, one by one or counted; `parts` – the rows below a pod, which `containers` and `endpoints` draw.
+//! * `shown_pods` – which pods a default chart has.
 
 mod containers;
 mod endpoints;
@@ -18,77 +19,44 @@ mod parts;
 mod plots;
 mod pods;
 mod requests;
+mod shown_pods;
 mod states;
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use ::objects::Key;
 use kernel::sort::SharedSort;
 
 pub(super) use self::entry::{Entry, OfPod};
-pub(super) use self::pods::{name_goal_once, name_pod, other_pods};
-pub(super) use self::states::{WRITE, draw_field, draw_state, draw_writes, name_object};
+pub(super) use self::lanes::list_controllers;
+pub(super) use self::plots::{find_database_peak, find_latency_peak};
+pub(super) use self::pods::{name_goal_once, name_pod};
+pub(super) use self::shown_pods::{Pods, other_pods};
+pub(super) use self::states::{WRITE, draw_bars, draw_field, draw_state, draw_writes, name_object};
 use super::facts::Facts;
-use super::findings::{Finding, Topic};
 use super::frame::Frame;
 use super::model::{Bar, Body, Lane, Moment, Row};
 use super::{Period, overlap};
-use crate::meanings::Tone;
-
-/// Rows that the finding in the title needs.
-const NEEDED: u32 = 90;
-/// Rows that say what was done to the cluster.
-const CAUSE: u32 = 70;
-/// Rows of at least this priority get their room before the pods.
-const BEFORE_PODS: u32 = 60;
-/// Rows that help, if there is room.
-const EXTRA: u32 = 30;
-/// A chart with this many rows gets none that only says that an object exists.
-const BUSY: f64 = 8.0;
+use crate::from_trace::losses;
 
 /// The row that counts the pods that have no other row.
 pub(super) const OTHER_PODS: &str = "other pods";
 /// The parts of a pod that `*` leaves out, since another row sums them up.
 pub(super) const RULES_BY_NODE: &str = "rules by node";
 
-/// The name of a row, and its priority. It counts only if the run has that row, with something in it.
-type Offer = (String, u32);
-
 /// What the rows are drawn for.
 pub(super) struct Choice<'a> {
     pub facts: &'a Facts,
     pub frame: &'a Frame,
-    /// The findings that the heading states.
-    pub stated: Vec<&'a Finding>,
-    pub topic: Option<Topic>,
     /// Events that are closer to each other than this share a label: about three letters. [ns]
     pub near: u64,
-}
-
-impl Choice<'_> {
-    /// Whether a finding of the heading is about this topic.
-    fn is_about(&self, topic: Topic) -> bool {
-        // Where no rule has anything to say, the objects speak for themselves.
-        self.stated.iter().any(|finding| finding.topic == topic) || topic == Topic::Objects && self.stated.is_empty()
-    }
-
-    fn is_measured(&self) -> bool {
-        self.topic.is_some_and(Topic::is_measured)
-    }
-
-    /// The priority of the rows of a topic; `None` if the heading is not about it.
-    fn priority_of(&self, topic: Topic) -> Option<u32> {
-        let rank = self.stated.iter().position(|finding| finding.topic == topic)?;
-        Some(if rank == 0 { NEEDED + 8 } else { CAUSE + 7 })
-    }
 }
 
 /// The place that a chart has.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Room {
     pub rows: f64,
-    /// Whether only the rows are wanted that the finding is about.
+    /// Whether the rows of controllers, containers and metrics are left out.
     pub brief: bool,
 }
 
@@ -111,50 +79,36 @@ fn above_pods<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     entries
 }
 
-/// The rows of the default chart from top to bottom, each with its path and its height. [rows]
-pub(super) fn chosen(choice: &Choice<'_>, room: Room) -> Vec<(String, f64)> {
-    let entries = above_pods(choice);
-    let mut places: BTreeMap<&str, usize> = entries.iter().map(|entry| entry.name.as_str()).zip(0..).collect();
-
-    let sources = [lanes::offers, leaders::offers, machines::offers, requests::offers, plots::offers, objects::offers];
-    let mut offers: Vec<Offer> = sources.into_iter().flat_map(|offers| offers(choice)).collect();
-    offers.retain(|(_, priority)| !room.brief || *priority >= CAUSE);
-    offers.shared_sort_by_key(|(_, priority)| Reverse(*priority));
-    let (first, later) = offers.split_at(offers.partition_point(|(_, priority)| *priority >= BEFORE_PODS));
-
-    let mut taken: BTreeMap<usize, f64> = BTreeMap::new();
-    let mut take = |offers: &[Offer], mut left: f64, reserved: f64| {
-        for (name, priority) in offers {
-            let Some(place) = places.remove(name.as_str()) else { continue };
-            let row = (entries[place].build)();
-            let fits = if *priority >= NEEDED {
-                row.height() <= left || taken.is_empty()
-            } else {
-                row.height() <= left - reserved
-            };
-            let is_clutter = *priority < BEFORE_PODS && room.rows - left >= BUSY && shows_only_existence(&row);
-            if fits && !is_clutter && has_content(&row, choice.frame.shown) {
-                left -= row.height();
-                taken.insert(place, row.height());
-            }
-        }
-        left
-    };
-
-    let pods = pods::Pods::of(choice, room.brief);
-    let left = take(first, room.rows, pods.minimum().min(room.rows / 2.0));
-    // Beside the inside of a pod, rows that merely help would distract.
-    let later = if pods.has_focus() && choice.topic != Some(Topic::Command) { &[] } else { later };
-    let pods = pods.chosen(left);
-    take(later, left - pods.iter().map(|(_, height)| height).sum::<f64>(), 0.0);
-
-    taken.into_iter().map(|(place, height)| (entries[place].name.clone(), height)).chain(pods).collect()
+/// The names of the rows that have changed, by kind. The catalogue may lack some of them.
+pub(super) fn list_changed(choice: &Choice<'_>) -> Vec<Vec<String>> {
+    let mut kinds = vec![lanes::list_clients(choice)];
+    kinds.extend(lanes::list_struck(choice));
+    // Streams are there to be compared, so each is a kind of its own.
+    kinds.extend(requests::list_streams(choice).into_iter().map(|name| vec![name]));
+    kinds.extend([plots::list_inputs(choice), machines::list_changed(choice), objects::list_changed(choice)]);
+    kinds
 }
 
-fn shows_only_existence(row: &Row) -> bool {
-    let Body::Lane(lane) = &row.body else { return false };
-    lane.moments.iter().all(|moment| moment.labels.is_empty())
-        && lane.bars.iter().all(|bar| bar.thin && bar.tone == Tone::Neutral)
+/// What a chart adds if it has room left, in sets that are shown whole or not at all.
+pub(super) fn list_further(choice: &Choice<'_>) -> Vec<Vec<String>> {
+    let mut names = leaders::list_changed(choice);
+    names.extend(plots::list_changed(choice.facts, choice.frame.shown));
+    names.extend(requests::list_latencies(choice));
+    let mut sets = Vec::from_iter(names.into_iter().map(|name| vec![name]));
+    sets.push(list_controllers(choice));
+    sets.extend(objects::list_created(choice).into_iter().map(|name| vec![name]));
+    sets
+}
+
+/// Whether a period has requests, or a quantity that changes.
+pub(super) fn has_measurements(facts: &Facts, period: Period) -> bool {
+    let has_requests = |stream| facts.served(stream, period).is_some() || !losses::periods(stream, period).is_empty();
+    facts.streams().into_iter().any(has_requests) || has_changed_quantities(facts, period)
+}
+
+pub(super) fn has_changed_quantities(facts: &Facts, period: Period) -> bool {
+    plots::has_changed_input(facts, period)
+        || !facts.has_outage(period) && !plots::list_changed(facts, period).is_empty()
 }
 
 pub(super) fn has_content(row: &Row, shown: Period) -> bool {
@@ -187,7 +141,7 @@ fn failure(at: u64, labels: &[&str]) -> Moment {
 }
 
 /// Values that hold from an instant on, each with its period.
-fn periods<T>(steps: &[(u64, T)], end: u64) -> impl Iterator<Item = (Period, &T)> {
+pub(super) fn periods<T>(steps: &[(u64, T)], end: u64) -> impl Iterator<Item = (Period, &T)> {
     let ends = steps.iter().skip(1).map(|next| next.0).chain([end]);
     steps.iter().zip(ends).map(|((start, value), end)| ((*start, end), value)).filter(|((start, end), _)| start < end)
 }

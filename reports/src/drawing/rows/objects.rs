@@ -8,11 +8,10 @@ use objects::{Key, Kind};
 use super::containers::{back_off, timed};
 use super::lanes::has_pods;
 use super::states::{EXISTS, draw_bars, draw_state};
-use super::{BEFORE_PODS, CAUSE, Choice, EXTRA, Entry, NEEDED, Offer, failure, full_name, lane_of, moment, periods};
+use super::{Choice, Entry, failure, full_name, lane_of, moment, periods};
 use crate::account::Service;
 use crate::canvas::RowSubject;
-use crate::drawing::facts::{Autoscaler, CronJob, Facts, Held, Job, JobState, Object, Workload};
-use crate::drawing::findings::Topic;
+use crate::drawing::facts::{Autoscaler, CronJob, Facts, Held, Job, JobState, Object};
 use crate::drawing::model::{Bar, Body, Group, Lane, Layer, Plot, Row};
 use crate::drawing::words::time;
 use crate::drawing::{overlap, within};
@@ -80,70 +79,42 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     entries
 }
 
-pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
-    let facts = choice.facts;
-    let mut offers =
-        if choice.is_measured() || choice.topic == Some(Topic::Containers) { Vec::new() } else { written(choice) };
-
-    if let Some(priority) = choice.priority_of(Topic::CronJobs) {
-        offers.extend(
-            facts.cron_jobs.keys().flat_map(|key| [(path("Jobs of", key), priority), (path("CronJob", key), CAUSE)]),
-        );
-    }
-    if let [only] = &facts.autoscalers[..]
-        && choice.is_about(Topic::Autoscaler)
-    {
-        offers.push((path("decisions for", &only.key), BEFORE_PODS + 9));
-    }
-
-    let stated = choice.stated.iter().flat_map(|finding| &finding.workloads).map(|place| &facts.workloads[*place]);
-    offers
-        .extend(stated.filter(|it| it.kind == Kind::Job).map(|job: &Workload| (path("retries of", &job.key), NEEDED)));
-
-    let is_switched =
-        |it: &&Service| it.selector.changes().iter().skip(1).any(|change| within(change.0, choice.frame.own));
-    let switched = facts.account.services.iter().filter(is_switched);
-    offers.extend(switched.map(|service| (path("selector of", &service.subject.key()), CAUSE)));
-    offers
-}
-
-/// The objects that commands or custom controllers have written, or that went with their namespace.
-fn written(choice: &Choice<'_>) -> Vec<Offer> {
+/// What CronJobs, Jobs and autoscalers have done, and the objects that were not in their healthy state.
+pub(super) fn list_changed(choice: &Choice<'_>) -> Vec<String> {
     let Choice { facts, frame, .. } = choice;
-    let writes = || facts.changes(frame.own).flat_map(|command| &command.writes);
-    let named: BTreeSet<(Kind, &Key)> = writes().map(|write| (write.kind, &write.key)).collect();
-    let deleted: BTreeSet<(Kind, &Key)> = writes().filter(|it| it.deletes).map(|it| (it.kind, &it.key)).collect();
-    let ever = facts.changes((0, frame.own.1)).flat_map(|command| &command.writes);
-    let typed: BTreeSet<(Kind, &Key)> = ever.map(|write| (write.kind, &write.key)).collect();
-    let is_topic = choice.is_about(Topic::Objects);
-    let changes =
-        |it: &&Object| [it.created, it.deleting, it.gone].into_iter().flatten().any(|at| within(at, frame.own));
+    let mut names = Vec::from_iter(facts.cron_jobs.keys().map(|key| path("Jobs of", key)));
+    names
+        .extend(facts.cron_jobs.iter().filter(|(_, it)| !it.held_back.is_empty()).map(|(key, _)| path("CronJob", key)));
+    names.extend(facts.autoscalers.iter().map(|autoscaler| path("decisions for", &autoscaler.key)));
+    names.extend(facts.workloads.iter().filter(|it| !it.retries().is_empty()).map(|job| path("retries of", &job.key)));
 
     let all = lives(facts);
-    let is_looked_up = all.len() <= MAX_COMPARED;
-    let offers = all.into_iter().filter_map(|(name @ (kind, key), lives)| {
-        let is_written = || versions(facts, kind, key).is_some_and(|it| it.instants().any(|at| within(at, frame.own)));
-        let Some(first) = lives.into_iter().find(changes) else {
-            let is_news = is_looked_up && is_written() && find_news(choice, kind, key, has_pods(kind));
-            return is_news.then(|| (path(kind.name(), key), BEFORE_PODS + 7));
-        };
-        let is_workload = has_pods(kind);
-        let goes_with_namespace = deleted.contains(&(Kind::Namespace, &Key::new("", &key.namespace)));
-        let priority = match () {
-            () if is_topic && deleted.contains(&name) => NEEDED,
-            // What Kubernetes has added by itself would crowd out the user's own objects.
-            () if is_topic && goes_with_namespace => typed.contains(&name).then_some(EXTRA + 12)?,
-            () if is_workload => (is_looked_up && find_news(choice, kind, key, true)).then_some(CAUSE + 2)?,
-            () if is_looked_up && (named.contains(&name) || first.custom) && find_news(choice, kind, key, false) => {
-                BEFORE_PODS + 7
+    if all.len() <= MAX_COMPARED {
+        for (kind, key) in all.into_keys() {
+            let is_written = versions(facts, kind, key).is_some_and(|it| it.instants().any(|at| within(at, frame.own)));
+            if is_written && find_news(choice, kind, key, has_pods(kind)) {
+                names.push(path(kind.name(), key));
             }
-            () if first.custom => EXTRA + 10,
-            () if named.contains(&name) && (is_topic || kind != Kind::Namespace) => EXTRA + 6,
-            () => return None,
-        };
-        Some((path(kind.name(), key), priority))
-    });
-    offers.take(200).collect()
+        }
+    }
+    names
+}
+
+/// The objects of commands and of custom controllers that were created or deleted. Workloads show in their pods.
+pub(super) fn list_created(choice: &Choice<'_>) -> Vec<String> {
+    let Choice { facts, frame, .. } = choice;
+    let writes = facts.changes((0, frame.own.1)).flat_map(|command| &command.writes);
+    let typed = BTreeSet::from_iter(writes.map(|write| (write.kind, &write.key)));
+
+    let mut names = Vec::new();
+    for object in facts.objects.iter().filter(|object| !has_pods(object.kind)) {
+        let has_changed =
+            [object.created, object.deleting, object.gone].into_iter().flatten().any(|at| within(at, frame.own));
+        if has_changed && (object.custom || typed.contains(&(object.kind, &object.key))) {
+            names.push(path(object.kind.name(), &object.key));
+        }
+    }
+    names
 }
 
 fn versions<'a>(facts: &'a Facts, kind: Kind, key: &Key) -> Option<&'a crate::history::Versions> {

@@ -5,10 +5,9 @@ use objects::Key;
 use super::{Choice, Entry, RULES_BY_NODE, containers, endpoints, lane_of, moment};
 use crate::account::details::{Endpoint, Role};
 use crate::canvas::RowSubject;
-use crate::drawing::facts::{BackOff, Container, Facts, PRE_STOP, Pod, Probe, Run};
-use crate::drawing::findings::Topic;
+use crate::drawing::facts::{BackOff, Container, Facts, PRE_STOP, Pod, Probe, Run, State};
 use crate::drawing::model::{Bar, Group, Lane, Row};
-use crate::drawing::{overlap, within};
+use crate::drawing::{Period, overlap, within};
 use crate::duration::SECOND;
 
 /// Of more nodes than this, none has a row for its own rules.
@@ -72,6 +71,13 @@ fn in_service<'a>(lives: &'a [&'a Pod], service: &'a str) -> impl Iterator<Item 
 
 fn back_offs(lives: &[&Pod]) -> Vec<BackOff> {
     lives.iter().flat_map(|pod| pod.back_offs()).collect()
+}
+
+/// A readiness probe is meant to fail while a pod starts or stops.
+fn has_failing_probe(pod: &Pod, probe: Probe, period: Period) -> bool {
+    let since = if probe == Probe::Readiness { pod.first(State::Ready).map_or(0, |ready| ready.0) } else { 0 };
+    let mut checks = pod.incidents.inside.failed_checks.iter().filter(|(_, own)| *own == probe);
+    checks.any(|(at, _)| within(*at, period) && *at >= since && !pod.is_deleted_before(*at))
 }
 
 impl<'a> Part<'a> {
@@ -148,12 +154,9 @@ impl<'a> Part<'a> {
     }
 
     /// Whether it shows more in the time of a chart than the row of its pod does.
-    fn is_telling(self, choice: &Choice<'_>, lives: &[&Pod]) -> bool {
+    pub fn has_changed(self, choice: &Choice<'_>, lives: &[&Pod]) -> bool {
         let time = (choice.frame.own.0, choice.frame.shown.1);
-        let is_topic = choice.is_about(Topic::Containers);
         let runs = |name| named(lives, name).flat_map(|it| &it.runs).filter(move |run| overlap(run.period, time));
-        let is_deleted =
-            |run: &Run| run.signal.is_some() && run.results.iter().all(|it| it.2 || it.1 == Probe::Readiness);
 
         match self {
             Part::Container(name, role) => {
@@ -161,31 +164,31 @@ impl<'a> Part<'a> {
             }
             Part::Signals(name) => runs(name).filter(|run| within(run.period.1, time)).any(|run| {
                 let crashes = run.signal.is_none() && run.exit.as_ref().is_some_and(|exit| exit.1 != 0);
-                crashes || run.is_killed || is_topic && is_deleted(run)
+                crashes || run.is_killed || run.hook(PRE_STOP).is_some()
             }),
             Part::GracePeriod => runs(None).any(|run| {
                 let is_slow = run.grace.is_some_and(|(at, _)| within(at, time) && run.period.1 > at + SECOND);
-                is_slow && (run.is_killed || is_topic || run.hook(PRE_STOP).is_some())
+                is_slow && (run.is_killed || run.hook(PRE_STOP).is_some())
             }),
-            Part::Probe(probe) => {
-                let mut checks = lives.iter().flat_map(|pod| &pod.incidents.inside.failed_checks);
-                checks.any(|check| check.1 == probe && within(check.0, time))
-            }
+            Part::Probe(probe) => lives.iter().any(|pod| has_failing_probe(pod, probe, time)),
             Part::BackOffs => back_offs(lives).iter().filter(|wait| overlap(wait.period, time)).count() > 2,
             Part::Endpoint(_) | Part::Rules(..) => false,
         }
     }
 }
 
-/// The parts that a default chart shows of a pod, and how many of them are the reason for that.
-pub(super) fn telling<'a>(choice: &Choice<'a>, lives: &[&'a Pod]) -> (Vec<Part<'a>>, usize) {
+/// The parts that have changed, with the containers and endpoints that go with them; empty if only probes have failed.
+pub(super) fn list_changed<'a>(choice: &Choice<'a>, lives: &[&'a Pod]) -> Vec<Part<'a>> {
     let mut parts = of(choice.facts, lives);
-    let reasons: Vec<Part<'_>> = parts.iter().copied().filter(|part| part.is_telling(choice, lives)).collect();
+    parts.retain(|part| !matches!(part, Part::Probe(_)));
+    if !parts.iter().any(|part| part.has_changed(choice, lives)) {
+        return Vec::new();
+    }
     parts.retain(|part| match part {
         Part::Container(name, _) => named(lives, None).any(|it| *it.name != **name || !it.runs.is_empty()),
         Part::Endpoint(_) => true,
         Part::Rules(_, None) => !choice.facts.account.traffic.is_empty(),
-        _ => reasons.contains(part),
+        _ => part.has_changed(choice, lives),
     });
-    (parts, reasons.len())
+    parts
 }

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 
 use kernel::sort::SharedSort;
 
-use super::{BEFORE_PODS, CAUSE, Choice, Entry, NEEDED, Offer, full_name};
+use super::{Choice, Entry, full_name};
 use crate::account::details::Measure;
 use crate::drawing::facts::{Facts, OUT_OF_MEMORY, Workload};
-use crate::drawing::findings::{Topic, What};
 use crate::drawing::model::{Curve, Group, Layer, Note, Plot, Row, Steps, Stroke, value_at};
 use crate::drawing::words::{measured, plain, time};
 use crate::drawing::{Period, overlap, within};
+use crate::duration::MILLISECOND;
 use crate::from_trace::nodes::NodeUse;
 use crate::meanings::Tone;
 use crate::series::{Line, Panel, Point, Unit};
@@ -61,44 +61,81 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     entries
 }
 
-pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
-    const NODES: usize = 13;
-    const MEASURES: usize = 3;
-    let Choice { facts, frame, stated, .. } = choice;
-
-    let topics =
-        [(Topic::Autoscaler, LOAD), (Topic::Database, DATABASE), (Topic::Latency, WRITES), (Topic::Watches, WATCHES)];
-    let mut offers: Vec<Offer> =
-        topics.into_iter().filter_map(|(topic, name)| Some((name.to_owned(), choice.priority_of(topic)?))).collect();
-
-    for finding in stated {
-        match finding.what {
-            What::SlowReads => offers.push((READS.to_owned(), NEEDED + 9)),
-            What::Queried => offers.push((QUERIES.to_owned(), NEEDED + 9)),
-            _ => {}
+/// What the script sets or measures itself: the load, the memory of pods, its own numbers.
+pub(super) fn list_inputs(choice: &Choice<'_>) -> Vec<String> {
+    let Choice { facts, frame, .. } = choice;
+    let mut names = vec![LOAD.to_owned()];
+    let growing = BTreeSet::from_iter(list_varying(facts, "pod_memory", frame.shown).map(|line| &line.subject));
+    for workload in &facts.workloads {
+        if !growing.is_empty() && workload.pods.iter().any(|pod| growing.contains(&pod.key.to_string())) {
+            names.push(memory_name(workload));
         }
     }
-    let mut waiting = facts.panel("apiserver_waiting").into_iter().flat_map(|it| &it.lines).flat_map(|it| &it.points);
-    if choice.is_about(Topic::Latency) && waiting.any(|point| point.value > Some(0) && within(point.at, frame.shown)) {
-        offers.push((SEATS.to_owned(), BEFORE_PODS + 6));
-    }
+    names.extend(list_measured(facts, frame.shown).map(measure_name));
+    names
+}
 
-    let growing = stated.iter().filter(|finding| finding.topic == Topic::Memory).flat_map(|finding| &finding.workloads);
-    offers.extend(growing.map(|place| memory_name(&facts.workloads[*place])).zip(choice.priority_of(Topic::Memory)));
-    if facts.outages.iter().any(|outage| outage.emerged == Some(OUT_OF_MEMORY) && overlap(outage.period, frame.shown)) {
-        offers.push((SERVER_MEMORY.to_owned(), NEEDED));
-    }
+pub(super) fn has_changed_input(facts: &Facts, period: Period) -> bool {
+    let varies = |panel| list_varying(facts, panel, period).next().is_some();
+    varies("cpu_demand") || varies("pod_memory") || list_measured(facts, period).next().is_some()
+}
 
-    // Of many nodes, an even sample.
-    if let Some(priority) = choice.priority_of(Topic::Placement) {
-        let sample = fullest_first(facts, frame.shown.1).into_iter().step_by(facts.nodes.len().div_ceil(NODES).max(1));
-        offers.extend(sample.map(|node| (requested_name(node), priority)));
-    }
+fn list_measured(facts: &Facts, period: Period) -> impl Iterator<Item = &Measure> {
+    let is_line = move |own: &&Measure| own.numbers().filter(|(at, _)| overlap((*at, *at), period)).count() > 1;
+    facts.account.details.measures.iter().filter(is_line)
+}
 
-    let is_line = |own: &&Measure| own.numbers().filter(|(at, _)| overlap((*at, *at), frame.shown)).count() > 1;
-    let lines = facts.account.details.measures.iter().filter(is_line).take(MEASURES);
-    offers.extend(lines.map(|own| (measure_name(own), choice.priority_of(Topic::Measure).unwrap_or(CAUSE + 6))));
-    offers
+fn list_varying<'a>(facts: &'a Facts, panel: &str, period: Period) -> impl Iterator<Item = &'a Line> + use<'a> {
+    let varies = move |line: &&Line| {
+        let values = list_values(line, period).filter(|value| *value > 0);
+        values.clone().min() != values.max()
+    };
+    list_lines(facts, panel).filter(varies)
+}
+
+fn list_values(line: &Line, period: Period) -> impl Iterator<Item = u64> + Clone {
+    line.points.iter().filter(move |point| within(point.at, period)).filter_map(|point| point.value)
+}
+
+/// The metrics of the cluster that have at least doubled.
+pub(super) fn list_changed(facts: &Facts, period: Period) -> Vec<String> {
+    let has_doubled = |panel, floor| list_lines(facts, panel).any(|line| find_peak(line, period, floor).is_some());
+    let is_full = facts.account.etcd_is_full.during(period.0..period.1).any(|(_, is_full)| *is_full);
+    let rows = [
+        (DATABASE, is_full || find_database_peak(facts, period).is_some()),
+        (SERVER_MEMORY, facts.outages.iter().any(|it| it.emerged == Some(OUT_OF_MEMORY) && overlap(it.period, period))),
+        (WATCHES, has_doubled("apiserver_watches", 100)),
+        (WRITES, find_latency_peak(facts, "writes", period).is_some()),
+        (READS, find_latency_peak(facts, "reads", period).is_some()),
+        (SEATS, has_doubled("apiserver_waiting", 0)),
+        (QUERIES, has_doubled("dns_queries", 0)),
+    ];
+    rows.into_iter().filter(|(_, has_changed)| *has_changed).map(|(name, _)| name.to_owned()).collect()
+}
+
+/// [bytes]
+pub(in crate::drawing) fn find_database_peak(facts: &Facts, period: Period) -> Option<u64> {
+    let sizes = list_lines(facts, "etcd_db_size").filter(|line| line.statistic == "size");
+    sizes.filter_map(|line| find_peak(line, period, 64 << 20)).max()
+}
+
+/// Of the median of `writes` or `reads`. A few slow samples may be single requests. [ns]
+pub(in crate::drawing) fn find_latency_peak(facts: &Facts, requests: &str, period: Period) -> Option<u64> {
+    const SLOW: u64 = 50 * MILLISECOND;
+    let line =
+        list_lines(facts, "apiserver_request_duration").find(|it| it.subject == requests && it.statistic == "p50")?;
+    list_values(line, period).filter(|median| *median > SLOW).nth(5)?;
+    find_peak(line, period, SLOW)
+}
+
+/// The largest value of a period, if it is above a floor and twice the smallest of the run.
+fn find_peak(line: &Line, period: Period, floor: u64) -> Option<u64> {
+    let least = line.values().min()?;
+    list_values(line, period).max().filter(|peak| *peak > floor.max(2 * least))
+}
+
+fn list_lines<'a>(facts: &'a Facts, panel: &str) -> impl Iterator<Item = &'a Line> + use<'a> {
+    facts.panel(panel).into_iter().flat_map(|panel| &panel.lines)
 }
 
 fn memory_name(workload: &Workload) -> String {

@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 
 use kernel::sort::SharedSort;
 
-use super::{BEFORE_PODS, Choice, Entry, Offer, lane_of, plots};
+use super::{Choice, Entry, lane_of, plots};
 use crate::account::Traffic;
 use crate::account::details::Window;
 use crate::canvas::RowSubject;
 use crate::drawing::Period;
 use crate::drawing::facts::Shares;
-use crate::drawing::findings::Topic;
 use crate::drawing::model::{Bar, Curve, Group, Layer, Note, Plot, Row, Steps, Stroke, value_at};
 use crate::drawing::words::requests;
 use crate::from_trace::losses::{self, LossPeriod};
@@ -63,27 +62,27 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     entries
 }
 
-pub(super) fn offers(choice: &Choice<'_>) -> Vec<Offer> {
+pub(super) fn list_streams(choice: &Choice<'_>) -> Vec<String> {
+    let Choice { facts, frame, .. } = choice;
+    let mut names = Vec::new();
+    for stream in ranked(choice) {
+        let is_mixed = facts.shares(stream).is_some_and(|shares| shares.serving(frame.shown).len() > 1);
+        let has_failures = stream.hangs_at(frame.shown.1) || !losses::periods(stream, frame.shown).is_empty();
+        if has_failures || facts.served(stream, frame.shown).is_some() {
+            names.push(format!("requests to {}{}", stream.name, if is_mixed { " by version" } else { "" }));
+        }
+    }
+    names
+}
+
+/// The latencies that have risen, or all if they differ between the streams.
+pub(super) fn list_latencies(choice: &Choice<'_>) -> Vec<String> {
     let Choice { facts, frame, .. } = choice;
     let streams = ranked(choice);
-    let priority = choice.priority_of(Topic::Traffic).or(choice.priority_of(Topic::Autoscaler).map(|_| BEFORE_PODS));
-    let Some(priority) = priority else { return Vec::new() };
-    let [stream] = streams[..] else {
-        let medians = streams.iter().filter_map(|stream| facts.usual_latency(stream, frame.shown));
-        let differ = medians.clone().max().zip(medians.min()).is_some_and(|(most, least)| most > least + least / 2);
-        let rates = streams.iter().map(|stream| (format!("requests to {}", stream.name), priority));
-        let latencies = streams.iter().map(|stream| (format!("latency of {}", stream.name), BEFORE_PODS + 8));
-        return rates.chain(latencies.filter(|_| differ)).collect();
-    };
-
-    let is_mixed = facts.shares(stream).is_some_and(|shares| shares.serving(frame.shown).len() > 1);
-    let mut offers =
-        vec![(format!("requests to {}{}", stream.name, if is_mixed { " by version" } else { "" }), priority)];
-
-    if facts.slowdown(stream, frame.shown).is_some() {
-        offers.push((format!("latency of {}", stream.name), BEFORE_PODS + 8));
-    }
-    offers
+    let medians = streams.iter().filter_map(|stream| facts.usual_latency(stream, frame.shown));
+    let differ = medians.clone().max().zip(medians.min()).is_some_and(|(most, least)| most > least + least / 2);
+    let changed = streams.iter().filter(|stream| differ || facts.slowdown(stream, frame.shown).is_some());
+    changed.map(|stream| format!("latency of {}", stream.name)).collect()
 }
 
 /// The steps of a rate, whose points stand in the middle of their windows. The last window has a length of its own.

@@ -46,7 +46,7 @@ fn add_ticks(versions: &Versions, name: &str, bars: Vec<Bar>) -> Row {
 }
 
 /// A bar for each state, and a thin one with the meaning `otherwise` while the object has none.
-pub(super) fn draw_bars(
+pub(in crate::drawing) fn draw_bars(
     facts: &Facts,
     versions: &Versions,
     otherwise: &'static str,

@@ -251,7 +251,7 @@ impl Charts for Drawings {
             return Vec::new();
         };
 
-        // Otherwise "No request lost" would pass for the result of an experiment in a fork.
+        // Otherwise "no request lost" would pass for the result of an experiment in a fork.
         if !sentences.is_empty() && run.outline.parts.iter().any(|part| part.is_in_copy) {
             sentences.push("What happened in forks of the cluster is not included.".to_owned());
         }
@@ -316,7 +316,7 @@ impl Charts for Drawings {
             return Ok(None);
         };
         if let Ok(Some(lessons)) = self.read_lessons(run) {
-            chart.title = lessons.finding(None, None);
+            chart.title = lessons.find_title();
         }
         let theme = Size::Slide.theme(self.theme.clone());
         let drawn = match format {

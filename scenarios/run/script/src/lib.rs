@@ -65,6 +65,7 @@ mod standing;
 mod strings;
 #[cfg(test)]
 mod tests;
+mod title;
 mod typed;
 mod values;
 pub mod words;

@@ -214,6 +214,7 @@ pub(crate) fn prepare(
     let compiled = compiled.transpose().map_err(|reports| (Names::new(&VOCABULARY).into(), reports))?;
     let source = compiled.as_ref().map_or(&script.text, |compiled| &compiled.source);
     borrow(host).page = compiled.as_ref().map(|compiled| page::Following::new(compiled, &script.name));
+    borrow(host).title = crate::title::find_title(script, compiled.as_ref().map(|compiled| &compiled.page.steps[..]));
     borrow(host).project = Some(project);
 
     let parse = || Parsed::with(engine, script, source, &imports::lock(texts), &VOCABULARY);

@@ -12,7 +12,7 @@ use super::graph::{is_of_add_on, to_key};
 use super::is_built_in;
 use crate::drawing::facts::{Command, Facts, State};
 use crate::drawing::figure::{Description, Diagram, Note};
-use crate::drawing::findings::{self, Topic, What};
+use crate::drawing::frame::Frame;
 use crate::drawing::{Lessons, Period, frame, within, words};
 use crate::from_trace::losses;
 use crate::history::History;
@@ -89,8 +89,14 @@ impl PictureRule {
             _ => changes.choose_kind()?,
         };
         let mut description = changes.describe(diagram);
-        if period.1 < end && description.subtitle.is_none() {
-            description.subtitle = name_later_step(facts, period).map(|step| format!("Before “{step}”"));
+        let frame = if section.is_some() { Frame::of_section(facts, period) } else { lessons.frame(None, None) };
+        description.title = Some(frame.find_title(facts, ""));
+        description.has_finding_below = true;
+        if period.1 < end
+            && let Some(step) = name_later_step(facts, period)
+        {
+            let parts = Vec::from_iter(description.subtitle.take().into_iter().chain([format!("Before “{step}”")]));
+            description.subtitle = Some(parts.join(" · "));
         }
         Some(description)
     }
@@ -138,9 +144,10 @@ fn has_process(facts: &Facts, period: Period) -> bool {
             instants.extend(checks.filter(|at| pod.before(*at) == Some(State::Ready)));
         }
     }
-    let has_outage = facts.outages.iter().any(|it| it.period.0 < period.1 && period.0 <= it.period.1);
     let loses_requests = |stream| !losses::periods(stream, period).is_empty();
-    has_outage || instants.into_iter().any(|at| within(at, period)) || facts.account.traffic.iter().any(loses_requests)
+    facts.has_outage(period)
+        || instants.into_iter().any(|at| within(at, period))
+        || facts.account.traffic.iter().any(loses_requests)
 }
 
 struct Changes<'a> {
@@ -216,16 +223,7 @@ impl Changes<'_> {
             several => words::count(several, if first.to.kind == "Pod" { "pod" } else { "ReplicaSet" }),
         };
         let verb = if is_adopted { "adopts" } else { "no longer owns" };
-        description.title = Some(shorten_pods(&format!("{} {verb} {owned}", name_object(&first.from))));
-    }
-
-    /// Why a pod has no node, or has left one.
-    fn explain_placement(&self) -> Option<String> {
-        let found = findings::of(self.facts, self.period, false);
-        let is_eviction = |what: What| matches!(what, What::Tainted | What::Drained | What::Preempted);
-        let first =
-            found.iter().find(|it| is_eviction(it.what) || it.topic == Topic::Scheduling && !it.is_routine())?;
-        Some(shorten_pods(&first.say(None)))
+        description.subtitle = Some(shorten_pods(&format!("{} {verb} {owned}", name_object(&first.from))));
     }
 
     fn has_refusal(&self) -> bool {
@@ -295,8 +293,7 @@ impl Changes<'_> {
                 let new = place_pods(&self.after);
                 let has_moved = place_pods(&self.before).iter().any(|(pod, node)| new.get(pod) != Some(node));
                 description.at = has_moved.then(|| both.into());
-                description.title = self.state_placement();
-                description.subtitle = self.explain_placement();
+                description.subtitle = self.state_placement();
             }
             Diagram::Owners => {
                 self.describe_owners(&mut description);

@@ -30,11 +30,11 @@ use super::fields::ObjectName;
 use super::names::{Catalogue, distinct, folded};
 use super::object_names::{list_names, resolve_pod_numbers};
 use super::view::{LETTERS, View};
-use super::{Description, Diagram, Figure, FigureError, MAX_STEPS, Note, Run, Stress, palette};
+use super::{Description, Diagram, Figure, FigureError, MAX_STEPS, Note, Run, Stress, measures, palette};
 use crate::canvas::Scene;
 use crate::diagram::{Frame, Paint};
 use crate::drawing::facts::{Facts, Pod, Workload};
-use crate::drawing::{Look, Period, rows, words};
+use crate::drawing::{Look, Period, frame, rows, words};
 use crate::history::History;
 use crate::short_names::shorten_hashes;
 use crate::theme::Theme;
@@ -74,7 +74,7 @@ impl Figure {
     pub fn of_diagram(
         run: &Run<'_>,
         excerpt: &Excerpt<'_>,
-        description: &Description,
+        given: &Description,
         (look, is_unbounded): (&Look, bool),
         theme: &Theme,
     ) -> Result<Figure, FigureError> {
@@ -85,7 +85,8 @@ impl Figure {
 
         let view = View::whole(run);
         let choice = view.choice(LETTERS);
-        let catalogue = Catalogue::new(run, &choice, &Description::default());
+        let catalogue = Catalogue::new(run, &choice, &Description { rows: Some(Vec::new()), ..Description::default() });
+        let description = &complete_heading(run, given)?;
         let mut pods: BTreeMap<&Key, Vec<_>> = BTreeMap::new();
         for workload in &facts.workloads {
             workload.pods.iter().for_each(|pod| pods.entry(&pod.key).or_default().push((workload, pod)));
@@ -103,18 +104,42 @@ impl Figure {
             context.zero = context.find_instant(zero)?;
         }
 
-        let Drawn { scene, steps, description, rows } = match diagram {
+        let Drawn { scene, steps, mut description, rows } = match diagram {
             Diagram::Cluster => cluster::draw(&context)?,
             Diagram::Owners | Diagram::References => graph::draw(&context)?,
             Diagram::Scheduling => scheduling::draw(&context)?,
             Diagram::Sequence => sequence::draw(&context)?,
             Diagram::Stages => stages::draw(&context)?,
         };
+        description.title = given.title.clone().or(description.title);
+        description.subtitle.clone_from(&given.subtitle);
         let sized = |scene: Scene| Scene { pixel: look.size.pixel(), ..scene };
         let steps = steps.into_iter().map(sized).collect();
         let events = distinct(facts.marks.iter().map(|mark| mark.label.clone()));
         Ok(Figure { scene: sized(scene), steps, description, shown: excerpt.period, rows, events })
     }
+}
+
+/// The description with the author's title, and with the values of its measures.
+fn complete_heading(run: &Run<'_>, given: &Description) -> Result<Description, FigureError> {
+    let mut full = given.clone();
+    if given.title.is_some() && !given.has_measures() {
+        return Ok(full);
+    }
+
+    // The events of a sequence diagram may be messages, which no row has.
+    let (from, to) = run.range(given).unwrap_or((None, None));
+    let view = View { run, frame: frame::Frame::exactly(run.lessons.asked(from, to)) };
+    let choice = view.choice(LETTERS);
+    let catalogue = Catalogue::new(run, &choice, &Description::default());
+    for text in full.title.iter_mut().chain(&mut full.subtitle) {
+        *text = measures::fill_in(text, &[Finder { catalogue: &catalogue, shown: Vec::new() }])?;
+    }
+    if given.title.is_none() {
+        full.title = Some(run.lessons.frame(from, to).find_title(&run.lessons.facts, run.name));
+        full.has_finding_below = true;
+    }
+    Ok(full)
 }
 
 impl<'a> Context<'a> {
@@ -152,11 +177,12 @@ impl<'a> Context<'a> {
         }
     }
 
-    fn make_frame(&self, title: String) -> Frame {
+    /// `caption` says what the diagram shows.
+    fn make_frame(&self, caption: String) -> Frame {
         let description = self.description;
-        let subtitle = if description.has_finding_below { title.clone() } else { String::new() };
+        let subtitle = if description.has_finding_below { caption } else { String::new() };
         Frame {
-            title: description.title.clone().unwrap_or(title),
+            title: description.title.clone().expect("the heading is complete"),
             subtitle: description.subtitle.clone().unwrap_or(subtitle),
             notes: description.notes.iter().map(|note| note.text.clone()).collect(),
             footnote: String::new(),

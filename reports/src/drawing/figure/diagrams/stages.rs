@@ -78,7 +78,7 @@ pub(super) fn draw(context: &Context<'_>) -> Result<Drawn, FigureError> {
     if context.description.subtitle.is_none()
         && let Some(status) = refusals::find_first(&refused).and_then(|first| find_whole_error(context, first))
     {
-        frame.subtitle.clone_from(&status.message);
+        frame.subtitle = format!("{} · {}", frame.subtitle, status.message);
     }
     // Beside other requests, the empty stages explain themselves.
     if let [only] = &mut tracks[..] {

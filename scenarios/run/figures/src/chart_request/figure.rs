@@ -4,7 +4,7 @@ use diagnostics::{Diagnostic, Hint};
 use wavetank_reports::drawing::figure::{Description, Diagram, Excerpt, Extras, Figure, FigureError, Run, Stress};
 use wavetank_reports::drawing::{Lessons, Look};
 use wavetank_reports::pictures::{Detail, Kind, Options};
-use wavetank_reports::story::{NoStory, Scope, headlines};
+use wavetank_reports::story::{NoStory, Scope};
 use wavetank_reports::timeline::PodGroups;
 use wavetank_reports::{Size, Theme};
 
@@ -106,8 +106,8 @@ pub struct Material {
     name: String,
     lessons: Lessons,
     extras: Extras,
-    /// The title of a kind that states no finding.
-    title: Option<String>,
+    /// What a kind shows, if that is its subtitle in place of a summary.
+    caption: Option<String>,
     /// The grouping of a kind with pods.
     by: Option<PodGroups>,
 }
@@ -169,6 +169,7 @@ impl FigureRequest {
         let given = [
             ("rows", it.rows.is_some()),
             ("subtitle", it.subtitle.is_some()),
+            ("title with a measured value", it.has_measures()),
             ("names", it.names.is_some()),
             ("zero", it.zero.is_some()),
             ("colors", it.colors.is_some()),
@@ -202,11 +203,11 @@ impl FigureRequest {
         given.into_iter().filter(|(_, is_given)| *is_given).try_for_each(|(key, _)| self.needs_rows(key))
     }
 
-    /// Draws one run. `name` is the title of a chart with all details.
+    /// Draws one run. `name` is the title of a run that has stored none.
     pub fn figure(&self, run: &dyn Source, name: &str, theme: &Theme) -> Result<Figure, ChartError> {
         self.check_kind()?;
         if let Some(diagram) = self.description.diagram {
-            return self.draw_diagram(run, diagram, theme);
+            return self.draw_diagram(run, name, diagram, theme);
         }
         if self.needs_rows("rows").is_ok() {
             return self.draw(&[self.material(run, name, false)?], theme);
@@ -217,10 +218,16 @@ impl FigureRequest {
         Ok(Figure { scene, description, steps: Vec::new(), shown: (0, 0), rows: Vec::new(), events: Vec::new() })
     }
 
-    fn draw_diagram(&self, source: &dyn Source, diagram: Diagram, theme: &Theme) -> Result<Figure, ChartError> {
+    fn draw_diagram(
+        &self,
+        source: &dyn Source,
+        name: &str,
+        diagram: Diagram,
+        theme: &Theme,
+    ) -> Result<Figure, ChartError> {
         length(source).map_err(ChartError::Run)?;
         let lessons = lessons(source).map_err(|error| ChartError::Run(error.to_string()))?;
-        let run = Run { name: "", lessons: &lessons, extras: &Extras::default() };
+        let run = Run { name, lessons: &lessons, extras: &Extras::default() };
 
         let mut description = self.description.clone();
         let of = self
@@ -259,13 +266,14 @@ impl FigureRequest {
         if !self.has_lanes_as_rows() {
             description.lanes.clear();
         }
-        if let [only] = materials {
-            description.title = description.title.or(only.title.clone());
+        if let [only] = materials
+            && description.title.is_none()
+        {
+            description.subtitle = description.subtitle.or(only.caption.clone());
         }
         if description.rows.is_none() {
             description.by = description.by.or(materials.first().and_then(|first| first.by));
         }
-        state_differences(&mut description, &runs);
 
         let mut look = Look::of(self.size);
         look.brief = self.detail == Detail::Low;
@@ -301,7 +309,7 @@ impl FigureRequest {
         length(run).map_err(ChartError::Run)?;
         let lessons = lessons(run).map_err(|error| ChartError::Run(error.to_string()))?;
         let mut material =
-            Material { name: name.to_owned(), lessons, extras: Extras::default(), title: None, by: None };
+            Material { name: name.to_owned(), lessons, extras: Extras::default(), caption: None, by: None };
 
         if self.kind.is_some() || self.detail == Detail::High {
             self.add_kind(&mut material, run, is_compared)?;
@@ -314,21 +322,20 @@ impl FigureRequest {
         Ok(material)
     }
 
-    /// Adds the rows, the title and the grouping that a kind stands for.
+    /// Adds the rows, the caption and the grouping that a kind stands for.
     fn add_kind(&self, material: &mut Material, run: &dyn Source, is_compared: bool) -> Result<(), ChartError> {
         let request = self.request();
         let kind = request.chosen_kind();
         let scope = self.scope(run, kind)?;
         let known = request.known(run, &material.name, scope.as_ref()).map_err(ChartError::Run)?;
 
-        let has_finding = matches!(kind, Kind::Timeline | Kind::Pods | Kind::Replicas);
-        material.title = match &scope {
+        let has_summary = matches!(kind, Kind::Timeline | Kind::Pods | Kind::Replicas);
+        material.caption = match &scope {
             Some(Scope { name, .. }) => {
                 has_something(&known, kind, name).map_err(ChartError::Run)?;
                 Some(format!("{}: {name}", subject(kind)))
             }
-            None if self.detail == Detail::High => Some(material.name.clone()),
-            None if has_finding && request.lanes.is_empty() => None,
+            None if has_summary && request.lanes.is_empty() => None,
             None => Some(subject(kind).to_owned()),
         };
         material.by = matches!(kind, Kind::Timeline | Kind::Pods).then_some(known.timeline.pod_groups);
@@ -337,7 +344,7 @@ impl FigureRequest {
         if is_compared {
             from = from.or(Some(0));
             to = to.or(run.end());
-        } else if has_finding && scope.is_none() && self.detail != Detail::High && to.is_none() {
+        } else if has_summary && scope.is_none() && self.detail != Detail::High && to.is_none() {
             from = from.or_else(|| Some(material.lessons.start()));
         }
 
@@ -357,16 +364,4 @@ impl FigureRequest {
         let log = log(run).map_err(ChartError::Run)?;
         Scope::find(&log, of, self.namespace.as_deref()).map(Some).map_err(ChartError::Object)
     }
-}
-
-/// Gives two runs the outcomes that differ as their heading. Those are about whole runs, not about a part.
-fn state_differences(description: &mut Description, runs: &[Run<'_>]) {
-    let [one, two] = runs else { return };
-    if description.title.is_some() || description.from.is_some() || description.to.is_some() {
-        return;
-    }
-
-    let mut lines = headlines([one.lessons.account(), two.lessons.account()], [one.name, two.name]).into_iter();
-    description.title = lines.next();
-    description.subtitle = description.subtitle.take().or(lines.next());
 }

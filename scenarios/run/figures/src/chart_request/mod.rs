@@ -224,7 +224,7 @@ pub fn lessons(run: &dyn Source) -> Result<Lessons, Unreadable> {
     run.each(&mut |record| observer.take(record)).map_err(Unreadable)?;
 
     let account = run.account().map_err(Unreadable)?;
-    let lessons = Lessons::with_account(observer, account, run.panels(), &run.expectations());
+    let lessons = Lessons::with_account(observer, account, run.panels());
     Ok(lessons.with_history(run.object_history()?))
 }
 
@@ -240,13 +240,13 @@ impl Sections {
         lessons(run).map(Sections)
     }
 
-    /// The chart of what the commands of a section did; `None` if nothing happened that is worth one. Its `title` is
-    /// the finding, and its `description` begins with it.
+    /// The chart of what the commands of a section did; `None` if nothing has changed. Its `title` is the
+    /// section's heading, and its `description` begins with it.
     pub fn scene(&self, from: u64, to: u64, size: Size, theme: &Theme) -> Option<Scene> {
         self.0.section_scene(from, to, &Look::of(size), theme)
     }
 
-    /// The title of that chart.
+    /// The subtitle of that chart, which says what happened.
     pub fn finding(&self, from: u64, to: u64) -> Option<String> {
         self.0.section_finding(from, to)
     }
@@ -263,7 +263,7 @@ impl Request {
         self.kind.unwrap_or(if self.of.is_some() { Kind::Cascade } else { Kind::Timeline })
     }
 
-    /// Lays out the chart. `title` is the name of the run, which a chart with all details has as its title.
+    /// Lays out the chart. `title` is the name of the run, for a run that has no title of its own.
     ///
     /// # Errors
     /// A sentence for the user.
@@ -339,7 +339,7 @@ fn length(run: &dyn Source) -> Result<u64, String> {
         .ok_or_else(|| "no time has passed in this run, so there is nothing to draw".to_owned())
 }
 
-/// The title of a chart that states no finding.
+/// What a kind of chart shows.
 fn subject(kind: Kind) -> &'static str {
     match kind {
         Kind::Timeline | Kind::Cascade | Kind::Waterfall => "What each component did",

@@ -55,7 +55,7 @@ impl Syntax {
         let notes = |notes: &[Note]| list(notes, |note| self.note(note));
         [
             ("title", text(&it.title)),
-            ("subtitle", text(&it.subtitle)),
+            ("subtitle", text(&it.subtitle).or_else(|| it.has_finding_below.then(|| true.to_string()))),
             ("names", it.names.as_deref().map(texts)),
             ("from", text(&it.from)),
             ("to", text(&it.to)),

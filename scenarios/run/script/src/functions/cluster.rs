@@ -81,6 +81,7 @@ fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
         session.set_policy(project.policy());
     }
 
+    session.title.clone_from(&host.title);
     host.session = Some(session);
     host.made_at = Some(call.place());
     host.cluster_keys = spec;

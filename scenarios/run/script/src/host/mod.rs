@@ -58,6 +58,7 @@ pub(super) struct Host {
     pub made_at: Option<Place>,
     /// The map from which the cluster was made, with the keys of `wavetank.toml`.
     pub cluster_keys: serde_json::Value,
+    pub title: String,
     pub transcript: Transcript,
     pub watcher: Box<dyn Watcher>,
     pub options: Options,
@@ -253,6 +254,7 @@ impl Host {
             session: None,
             made_at: None,
             cluster_keys: serde_json::Value::Null,
+            title: String::new(),
             transcript: Transcript::new(),
             watcher,
             options,

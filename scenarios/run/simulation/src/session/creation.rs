@@ -239,6 +239,7 @@ impl Session {
             observer: Observer::new(&world, zero).with_history(&world),
             sampler: Sampler::new(&world, zero),
             expectations: Arc::default(),
+            title: String::new(),
             present: trace::present(&world),
             machine: Machine::new(&world.setup().formation),
             world,

@@ -232,6 +232,9 @@ pub struct Session {
     saved: SavedFiles,
     sampler: Sampler,
     expectations: Arc<BTreeSet<String>>,
+    /// The author's title of the script or lesson, for charts.
+    #[doc(hidden)]
+    pub title: String,
     recording: Recording,
     /// Results that the script has defined for commands in containers.
     exec_rules: Vec<ExecRule>,

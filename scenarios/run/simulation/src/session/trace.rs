@@ -60,8 +60,8 @@ impl Session {
         self.each_record(Wanted::All, take)
     }
 
-    /// Keeps the text of an expectation for charts, which prefer the objects that it names. It is no part of the trace,
-    /// because checking a run must not change it.
+    /// Keeps the text of an expectation for `series.csv`. It is no part of the trace, because checking a run must
+    /// not change it.
     pub fn note_expectation(&mut self, text: &str) {
         const KEPT: usize = 100;
         let text: String = text.lines().next().unwrap_or_default().chars().take(200).collect();

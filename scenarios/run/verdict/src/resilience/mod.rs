@@ -185,7 +185,8 @@ fn recovery<'a>(
     let missing = |span: &(Nanos, Nanos, i64, i64)| (span.2 - span.3).max(0);
     let (mut degraded, mut last) = (false, Some(0));
     for one in workloads {
-        let all: Vec<_> = spans(one, end).filter(|span| span.0 < span.1).collect();
+        // A script that waits for the recovery ends in its very instant.
+        let all: Vec<_> = spans(one, end).filter(|span| span.0 < span.1 || span.0 == end).collect();
         let before = all.iter().rev().find(|span| span.0 + 1 < began).map_or(0, missing);
         let worse = |span: &(Nanos, Nanos, i64, i64)| {
             span.0 + 1 >= began && span.0 <= ended.saturating_add(LATE) && missing(span) > before

@@ -33,6 +33,7 @@ pub(super) fn run_chain(call: &Call<'_>, chain: &[Earlier]) -> Fallible<()> {
         let mut host = borrow(call.host);
         session.set_interrupt(host.options.interrupt.clone());
         session.set_folder(host.session()?.folder().clone());
+        session.title.clone_from(&host.title);
         host.session = Some(session);
         lessons = passed;
     }

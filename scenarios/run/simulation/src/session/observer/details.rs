@@ -62,6 +62,7 @@ impl Session {
             unanswered: lookup.unanswered.clone(),
         });
         Details {
+            title: self.title.clone(),
             rules: self.rules(),
             ordered_nodes: orders.map(|(name, at)| (name.to_string(), at.since(self.zero).as_nanos())).collect(),
             lease_durations: self.lease_durations(),

@@ -44,7 +44,17 @@ impl Observer {
         let pods = &mut self.owners[workload].pods;
         pods.available += change;
         debug_assert!(pods.available >= 0, "only a pod that was counted is taken away");
-        self.account.workloads[workload].pods.set(self.account.end, *pods);
+
+        // A script that has waited for the last pod often breaks something in the same instant. The two shortages must
+        // not become one.
+        let steps = &mut self.account.workloads[workload].pods;
+        let has_recovered =
+            matches!(steps.changes(), [.., (_, before), (_, last)] if before.is_short() && !last.is_short());
+        if has_recovered && pods.is_short() {
+            steps.append(self.account.end, *pods);
+        } else {
+            steps.set(self.account.end, *pods);
+        }
     }
 
     /// A trace shows the other changes of this number, so the account has it only after a pod has changed its owner.

@@ -1,4 +1,4 @@
-//! Each number in a title, and in the sentences with which a run ends, is the fact that it names.
+//! Each number in a subtitle, and in the sentences with which a run ends, is the fact that it names.
 
 use regex::{Captures, Regex};
 use serde_json::Value;
@@ -11,25 +11,26 @@ use crate::folder::Folder;
 const SECOND: f64 = 1e9;
 
 /// The sentences that have numbers, with the name of a fact in place of each number, and all nouns in the singular.
-const SENTENCES: [&str; 18] = [
-    "READY replica of web ready SETTLED after kubectl scale",
-    "web scales down to READY replica; the last surplus pod begins to stop SETTLED after kubectl scale",
-    "READY replica of web updated SETTLED after kubectl set image",
-    "Never fewer than FEWEST ready pod, and at most SURGED ready or starting",
-    "The deleted pod of web is replaced SETTLED after kubectl delete",
-    "A deleted pod of web gets [A-Z]+, and exits after STOPPING",
-    "Containers of web restarted once: exit code KILLED",
-    "worker-1 cut off from kube-apiserver: NotReady after NOTICED, no pod evicted",
-    "worker-1 loses power: NotReady after NOTICED, MISSING pod replaced after SETTLED",
-    "worker-1 loses power: NotReady after NOTICED, MISSING pod not replaced after WATCHED",
-    "worker-1 loses power: still Ready for the cluster, MISSING pod not replaced after WATCHED",
-    "Controller manager down for FAULT: web waits SHORT for its READY replica",
-    "LOST request lost within LAST_LOSS (after kubectl [a-z ]+|after worker-1 loses power|while pod of .*)",
-    "LOST request lost (after kubectl [a-z ]+|after worker-1 loses power)(, and counting)?",
-    "LOST request lost within LOSING: containers restart .exit code KILLED.",
-    "LOST request lost: containers restart .exit code KILLED.",
-    "LOST request lost, REFUSED of them after kubectl scale",
-    "That includes ERRORS request lost while pod of .*",
+const SENTENCES: [&str; 19] = [
+    "fault “.*”: (still active|active for FAULT)",
+    "deployment/web: READY of DESIRED pod ready at the end",
+    "deployment/web: short of ready pod for SHORT .FEWEST of DESIRED at the lowest.",
+    "deployment/web: still short of ready pod .READY of DESIRED.",
+    "deployment/web: RESTARTS restart .exit code KILLED.",
+    "deployment/web: with a pod in Error for HELD",
+    "deployment/web: MISSING evicted pod",
+    "kube-controller-manager: without a leader for LEADING",
+    "kubectl (expose|scale): WRITES accepted write .*",
+    "kubectl .* led to the new pod .*, which was ready STARTED later",
+    "kubectl .* led to the deletion of pod .* DELETED later",
+    ".* led to node/worker-1 becoming NotReady NOTICED later",
+    ".* led to pod .* becoming not ready UNREADY later",
+    "kubectl scale .* led to lost request of traffic/web SINCE_SCALE later",
+    ".* led to lost request of traffic/web FIRST_LOSS later",
+    "traffic/web: LOST request lost .[a-z][^;]*",
+    "traffic/web: LOST request lost .NO_ENDPOINTS: the Service has no ready endpoint; NOT_LISTENING: the pod's[^;]*",
+    "traffic/web: LOST request lost .NO_ENDPOINTS: .*; ERRORS: the program answers with status 503.",
+    "traffic/web: LOST request lost .RESET: reset; NOT_LISTENING: the pod's[^;]*",
 ];
 
 /// Actions that the random runs do not have.
@@ -63,16 +64,31 @@ impl Facts {
     fn look_up(&self, name: &str) -> String {
         let Facts { account, start, .. } = self;
         let web = account.workload("deployment/web").unwrap();
-        let (settled, pods) = *web.pods.changes().last().unwrap();
+        let (_, pods) = *web.pods.changes().last().unwrap();
         let desired = pods.desired.unwrap();
         let fewest = web.fewest_available(*start..account.end).unwrap();
         match name {
             "READY" => pods.available.to_string(),
             "FEWEST" => fewest.to_string(),
             "MISSING" => (desired - fewest).to_string(),
-            // A rollout adds a quarter, rounded up.
-            "SURGED" => (desired + (desired + 3) / 4).to_string(),
-            "SETTLED" => say_time(settled - start),
+            "DESIRED" => desired.to_string(),
+            "RESTARTS" => web.restarts_in(account.whole()).to_string(),
+            "WRITES" => "1".to_owned(),
+            "HELD" => say_time(web.waits.values().flatten().map(|wait| wait.time_in(account.whole())).sum()),
+            "LEADING" => say_time(self.list_instants(|it| it["what"] == "leading")[0] - start),
+            "STARTED" => {
+                say_time(self.list_instants(|it| it["ready"] == true && it["deleting"] == false).pop().unwrap() - start)
+            }
+            "UNREADY" => say_time(self.list_instants(|it| it["ready"] == false)[0] - start),
+            "DELETED" => {
+                let deleted = self.list_instants(|it| it["ready"] == true && it["deleting"] == true).pop().unwrap();
+                say_time(deleted - self.list_instants(|it| it["what"] == "command")[0])
+            }
+            "FIRST_LOSS" => say_time(self.list_instants(|it| it["step"] == "loses")[0] - start),
+            "SINCE_SCALE" => {
+                let lost = self.list_instants(|it| it["step"] == "loses").pop().unwrap();
+                say_time(lost - self.list_instants(|it| it["what"] == "command")[0])
+            }
             "WATCHED" => say_time(account.end - start),
             "SHORT" => say_time(web.time_below_desired(*start..account.end).unwrap()),
             "FAULT" => say_time(account.faults[0].ended.unwrap() - account.faults[0].began),
@@ -80,13 +96,12 @@ impl Facts {
                 let mut states = account.nodes["worker-1"].state.changes().iter();
                 say_time(states.find(|(_, state)| *state == NodeState::NotReady).unwrap().0 - start)
             }
-            "STOPPING" => say_time(self.find_container_step("exited") - self.find_container_step("signalled")),
             "KILLED" => web.restarts.keys().next().unwrap().exit_code.unwrap().to_string(),
-            "LAST_LOSS" => say_time(account.traffic[0].loss_periods().last().unwrap().1 - start),
-            "LOSING" => say_time(account.traffic[0].loss_periods().iter().map(|(first, last)| last - first).sum()),
             "LOST" => self.count_lost(|_| true),
             "ERRORS" => self.count_lost(|cause| cause == Some(LossCause::ServerError(503))),
-            "REFUSED" => self.count_lost(|cause| cause != Some(LossCause::ServerError(503))),
+            "NO_ENDPOINTS" => self.count_lost(|cause| cause == Some(LossCause::NoEndpoints)),
+            "NOT_LISTENING" => self.count_lost(|cause| cause == Some(LossCause::NotListening)),
+            "RESET" => self.count_lost(|cause| cause.is_none()),
             other => panic!("there is no fact {other}"),
         }
     }
@@ -96,14 +111,15 @@ impl Facts {
         go::humanize::with_commas(lost.map(|(_, batches)| batches.count(self.account.whole()).at_most).sum())
     }
 
-    fn find_container_step(&self, step: &str) -> u64 {
-        let record = self.trace.iter().find(|record| record["what"] == "container" && record["step"] == step);
-        record.unwrap()["t"].as_u64().unwrap()
+    /// Of the records from the action on.
+    fn list_instants(&self, is_meant: fn(&Value) -> bool) -> Vec<u64> {
+        let instants = self.trace.iter().filter(|record| is_meant(record)).filter_map(|record| record["t"].as_u64());
+        instants.filter(|at| *at >= self.start).collect()
     }
 
     /// Returns how many numbers the sentence has. A sentence with a number must be one of `SENTENCES`.
     fn check_sentence(&self, sentence: &str) -> usize {
-        let singular = Regex::new(r"\b(pod|replica|request)s\b").unwrap().replace_all(sentence, "$1");
+        let singular = Regex::new(r"\b(pod|restart|request)s\b").unwrap().replace_all(sentence, "$1");
         let fact = Regex::new(r"\b[A-Z_]{4,}\b").unwrap();
         for pattern in SENTENCES {
             let named = fact.replace_all(pattern, |name: &Captures<'_>| {
@@ -120,7 +136,7 @@ impl Facts {
     }
 }
 
-/// Runs a Deployment and an action. Returns the facts, the closing sentences and the headings of the chart.
+/// Runs a Deployment and an action. Returns the facts, the closing sentences and the subtitle of the chart.
 fn play(name: &str, seed: u64, replicas: u64, preparation: &str, action: &str) -> (Facts, Vec<String>) {
     let folder = Folder::new(&format!("title-{name}-{seed}"));
     let script = format!(
@@ -131,11 +147,13 @@ fn play(name: &str, seed: u64, replicas: u64, preparation: &str, action: &str) -
     folder.write("x.rhai", &script);
     let run = folder.run("run -q x.rhai --format trace,csv --out run").ends(0);
     let (_, ending) = run.stdout.split_once("what happened").unwrap();
-    let mut sentences =
-        Vec::from_iter(ending.lines().map_while(|line| Some(line.trim().strip_suffix('.')?.to_owned())));
+    let instant = Regex::new(r", (at|from|since) [\d.]+s$").unwrap();
+    let mut sentences = Vec::from_iter(
+        ending.lines().map_while(|line| Some(instant.replace(line.trim().strip_suffix('.')?, "").into_owned())),
+    );
     for line in folder.run("chart --run run --describe").ends(0).stdout.lines() {
-        if let Some(("title" | "subtitle", text)) = line.split_once(" = ") {
-            sentences.push(text.trim_matches('"').to_owned());
+        if let Some(("subtitle", text)) = line.split_once(" = ") {
+            sentences.extend(text.trim_matches('"').split(" · ").map(str::to_owned));
         }
     }
 
@@ -174,14 +192,16 @@ fn the_numbers_of_random_runs_are_the_facts_that_they_name() {
 fn the_numbers_of_faults_are_the_facts_that_they_name() {
     for (seed, action) in (1..).zip(RARE_ACTIONS) {
         let (facts, sentences) = play("rare", seed, 3, "", &format!(r#"{action} run_for("40s");"#));
-        assert!(facts.check_sentence(&sentences[0]) > 0, "{sentences:?}");
-        assert!(sentences[1..].contains(&sentences[0]), "the title is the first sentence: {sentences:?}");
+        assert!(sentences.iter().map(|sentence| facts.check_sentence(sentence)).sum::<usize>() > 1, "{sentences:?}");
     }
 }
 
 #[test]
-#[should_panic(expected = "SETTLED in")]
+#[should_panic(expected = "STARTED in")]
 fn the_time_between_two_other_instants_is_noticed() {
     let (facts, _) = play("wrong", 1, 2, "", r#"kubectl("scale deployment web --replicas=3"); run_for("9s");"#);
-    facts.check_sentence(&format!("3 replicas of web ready {} after kubectl scale", facts.look_up("WATCHED")));
+    facts.check_sentence(&format!(
+        "kubectl scale led to the new pod a, which was ready {} later",
+        facts.look_up("WATCHED")
+    ));
 }
