@@ -150,7 +150,7 @@ fn idle_time_is_cut_out_but_no_wait() {
     let folder = played(
         "figure-cuts",
         &format!(
-            r#"{UPDATE} run_for("3m"); mark("late"); kubectl("scale deployment web --replicas=4"); run_for("5s");"#
+            r#"{UPDATE} run_for("30m"); mark("late"); kubectl("scale deployment web --replicas=4"); run_for("5s");"#
         ),
     );
     let is_cut = |description: &str| {
@@ -203,7 +203,7 @@ fn diff_compare_and_forks_draw_the_same_slide() {
     let folder = played("figure-runs", UPDATE);
     folder.write(
         "f.toml",
-        "names = ['A', 'B']\nbrackets = [{ over = 'pods of web: 0 ready', text = 'outage' }]\nfrom = 'update'",
+        "title = 'T'\nnames = ['A', 'B']\nbrackets = [{ over = 'pods of web: 0 ready', text = 'outage' }]\nfrom = 'update'",
     );
     folder.write("forks.rhai", &format!("{UPDATE} {forks}"));
 

@@ -62,7 +62,7 @@ fn any_object_and_any_field_is_a_row() {
         &svg,
         &["|Filling|", "|Pouring|", "|25|", "|Failed: BackoffLimitExceeded|", "|Deployment web|replicas|2|4|"],
     );
-    assert_has(&svg, &["|Available|", "|Progressing|", "|zone a|tainted|", "filling: 10 s"]);
+    assert_has(&svg, &["|Available|", "|Progressing|", "|zone a|tainted: gpu=yes:NoSchedule|", "filling: 10 s"]);
     assert!(svg.contains("Tap beer (Filling at "), "the alternative text says what happens");
 
     assert_has(&draw(&folder, ""), &["|Job export|", "|Pouring|"]);

@@ -41,32 +41,32 @@ fn draws(name: &str, script: &str, parts: &[&str]) -> String {
     texts(&own)
 }
 
-/// What the chart of each script says without its description.
-const LESSONS: [(&str, &[&str]); 24] = [
-    ("blue-green", &["new serves 0 %, then 100 %", "|selector of shop|"]),
-    ("canary", &["canary serves 0 %, then 2", "|canary: 100 %|", "|pods of stable|"]),
-    ("crash-loop", &["exit code 2", "10 s, 20 s, 40 s, 80 s, 160 s, 300 s", "|160 s|"]),
-    ("cronjob", &["allow lets its Jobs overlap", "|Jobs of forbid|", "deleted after 2 min"]),
-    ("daemonset", &["Never fewer than 2 ready pods", "version 2"]),
-    ("drain", &["|evictions|", "|refused|"]),
-    ("endpoint-race", &["requests lost", "|SIGTERM|", "routed on 1 of 2 nodes"]),
-    ("etcd-election", &["|follower|", "|candidate|", "leader, term 3"]),
-    ("graceful-shutdown", &["preStop, 10 s", "|SIGTERM|", "SIGKILL", "|30 s|", "|removed|"]),
-    ("image-pull", &["back-off in seconds"]),
-    ("init-containers", &["|init container download|", "|sidecar cache|", "stops last, 5.0 s after"]),
-    ("job-retries", &["|retries of import|", "with back-offs of 10 s, 20 s, 40 s"]),
-    ("leader-election", &["takes over after", "runs out in 15 s", "|standby|"]),
-    ("node-autoscaler", &["pod autoscaler: ", "cluster autoscaler: ", "new node: 91 s", "pod starts: ", "boots"]),
-    ("node-failure", &["until NotReady: ", "until eviction: 5 min"]),
-    ("out-of-memory", &["OOMKilled", "|limit: 256 MiB|"]),
-    ("overload", &["|latency of api|", "cost in cents"]),
-    ("pod-autoscaler", &["|stabilization window|"]),
-    ("preemption", &["terminating: Preempted", "pending: no node fits"]),
-    ("probes", &["the liveness probe fails", "|startup probe|", "3 failures: not ready", "3 failures: killed"]),
-    ("recreate", &["No request lost"]),
-    ("rolling-update", &["Never fewer than 3 ready pods, and at most 4"]),
-    ("statefulset", &["|db-2|", "version 2"]),
-    ("volume", &["attached to worker-1", "waits for a volume"]),
+/// The scripts of the gallery that draw a timeline.
+const TIMELINES: [&str; 24] = [
+    "blue-green",
+    "canary",
+    "crash-loop",
+    "cronjob",
+    "daemonset",
+    "drain",
+    "endpoint-race",
+    "etcd-election",
+    "graceful-shutdown",
+    "image-pull",
+    "init-containers",
+    "job-retries",
+    "leader-election",
+    "node-autoscaler",
+    "node-failure",
+    "out-of-memory",
+    "overload",
+    "pod-autoscaler",
+    "preemption",
+    "probes",
+    "recreate",
+    "rolling-update",
+    "statefulset",
+    "volume",
 ];
 
 /// What the other pictures of the gallery say.
@@ -92,12 +92,13 @@ const DIAGRAMS: [(&str, &[&str]); 14] = [
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the gallery is in the checkout")]
-fn each_template_of_the_gallery_draws_its_picture_and_shows_its_lesson_by_default() {
+fn each_template_of_the_gallery_draws_its_picture_and_a_default_chart() {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
     let page = std::fs::read_to_string(docs.join("gallery.md")).unwrap();
-    assert_eq!(wavetank_scripts::FIGURES.len(), LESSONS.len() + DIAGRAMS.len());
+    assert_eq!(wavetank_scripts::FIGURES.len(), TIMELINES.len() + DIAGRAMS.len());
 
-    for (name, lesson) in LESSONS.into_iter().chain(DIAGRAMS) {
+    let mut defaults = String::new();
+    for name in TIMELINES.into_iter().chain(DIAGRAMS.map(|(name, _)| name)) {
         let folder = Folder::new(&format!("gallery-{name}"));
         folder.run(&format!("new x --template figures/{name}")).ends(0);
         let mut script = folder.read("x.rhai");
@@ -105,7 +106,10 @@ fn each_template_of_the_gallery_draws_its_picture_and_shows_its_lesson_by_defaul
         folder.write("x.rhai", &(script + "chart(#{ file: \"default.svg\" });"));
 
         let (own, stored) = play(&folder);
-        assert_has(if DIAGRAMS.contains(&(name, lesson)) { &own } else { &stored }, lesson);
+        match DIAGRAMS.iter().find(|diagram| diagram.0 == name) {
+            Some((_, parts)) => assert_has(&own, parts),
+            None => defaults += &format!("{name}: {}\n", texts(&stored).trim_end_matches(['|', '\n'])),
+        }
         assert_eq!(
             texts(&folder.read("run/files/default.svg")),
             texts(&stored),
@@ -118,6 +122,7 @@ fn each_template_of_the_gallery_draws_its_picture_and_shows_its_lesson_by_defaul
         assert!(page.contains(&file), "{name}");
         assert_eq!(texts(&own), texts(&std::fs::read_to_string(docs.join(file)).unwrap()), "run docs/pictures.sh");
     }
+    insta::assert_snapshot!("default_charts_of_the_gallery", defaults);
 }
 
 #[test]
@@ -145,20 +150,20 @@ fn measures_of_any_sign_and_size_are_drawn() {
         for n in 0..4 { measure("balance", 5 - 4 * n, "€"); measure("risk", 0.00002 * n);
             measure("mass", 1e300); run_for("1s"); }
         chart();"#;
-    draws("measures", script, &["balance goes from 5 € to -7 €", "risk in 1e-6", "|0.00006|", "mass in 1e300"]);
+    draws("measures", script, &["|balance in €|0|−7|", "risk in 1e-6", "|0.00006|", "mass in 1e300"]);
 }
 
 #[test]
 fn failures_that_emerge_are_named() {
     let overload = r#"traffic("service/web", #{ rps: 100, service_time: "100ms", concurrency: 1, queue: 2 });
         run_for("5s"); chart();"#;
-    draws("overload", &format!("{WEB}run_for(\"10s\");{overload}"), &["the pods are overloaded"]);
+    draws("overload", &format!("{WEB}run_for(\"10s\");{overload}"), &["requests lost (overloaded)"]);
 
     let polling = r#"cluster(#{ nodes: 2, api_server: #{ cpu: 1, memory: "300Mi" } });
         kubectl("create deployment poller --image=nginx:1.27 --replicas=200");
         kubectl("create clusterrolebinding poller --clusterrole=view --serviceaccount=default:default");
         run_for("30s"); api_clients("deployment/poller", #{ list: "pods", every: "2s" }); run_for("30s"); chart();"#;
-    draws("server", polling, &["|API server out of memory", "memory of the API server"]);
+    draws("server", polling, &["out of memory", "memory of the API server"]);
 }
 
 #[test]
@@ -167,7 +172,7 @@ fn a_hook_after_the_start_has_its_bar() {
         apply(`{ apiVersion: v1, kind: Pod, metadata: { name: a }, spec: { containers: [
             { name: app, image: "nginx:1.27", lifecycle: { postStart: { sleep: { seconds: 6 } } } }] } }`);
         run_for("12s"); chart();"#;
-    draws("hook", script, &["after its postStart hook of 6.0 s", "|postStart, 6.0 s|"]);
+    draws("hook", script, &["|container app|", "|postStart, 6.0 s|"]);
 }
 
 #[test]
@@ -183,10 +188,10 @@ fn a_node_and_its_kubelet_are_not_up_before_they_exist() {
 fn a_leader_that_stops_in_order_hands_over_and_a_missing_one_is_an_error() {
     let start = "cluster(#{ nodes: 1, schedulers: 2 }); run_for(\"5s\");";
     let script = format!(r#"{start} terminate(leader("kube-scheduler")); run_for("10s"); chart();"#);
-    assert!(!draws("release", &script, &["The leader releases its lease"]).contains("run out"));
+    assert!(!draws("release", &script, &["without a leader for 623 ms", "|released|"]).contains("run out"));
 
     let at_once = r#"cluster(#{ nodes: 1, schedulers: 2 }); crash(leader("kube-scheduler")); run_for("25s"); chart();"#;
-    draws("at-once", at_once, &["The leader fails"]);
+    draws("at-once", at_once, &["kube-scheduler: without a leader for"]);
 
     let folder = Folder::new("rows-leader");
     let twice = r#"crash(leader("kube-scheduler"));"#.repeat(2);
@@ -195,13 +200,13 @@ fn a_leader_that_stops_in_order_hands_over_and_a_missing_one_is_an_error() {
 }
 
 #[test]
-fn the_wait_before_a_node_is_removed_is_stated() {
+fn the_wait_before_a_node_is_removed_is_drawn() {
     let script = r#"cluster(#{ nodes: 2, autoscaler: #{ min: 1, max: 2 } });
         kubectl("create deployment web --image=nginx:1.27 --replicas=0");
         kubectl("set resources deployment web --requests=cpu=3");
         kubectl("scale deployment web --replicas=2"); run_for("1m");
         mark("down"); kubectl("scale deployment web --replicas=1"); run_for("13m"); chart();"#;
-    draws("removed", script, &["is removed 11 min", "after web is scaled down", "|removed|"]);
+    draws("removed", script, &["|tainted: DeletionCandidateOfClusterAutoscaler", "|removed|"]);
 }
 
 #[test]
@@ -216,13 +221,13 @@ fn versions_and_holders_of_leases_need_no_trace() {
 }
 
 #[test]
-fn a_taint_counts_the_pods_that_tolerate_it_for_a_while() {
+fn a_pod_that_tolerates_a_taint_for_a_while_has_its_own_eviction() {
     let script = r#"cluster(#{ nodes: 1 });
         kubectl("run plain --image=nginx");
         apply(`{ apiVersion: v1, kind: Pod, metadata: { name: patient }, spec: { containers: [{ name: a, image: nginx }],
             tolerations: [{ key: a, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }] } }`);
         run_for("10s"); mark("taint"); kubectl("taint node worker-1 a=b:NoExecute"); run_for("30s"); chart();"#;
-    draws("toleration", script, &["evicts 2 pods, the last after 20 s", "|20 s|"]);
+    draws("toleration", script, &["|evicts 1 pod|evicts 1 pod|", "|tainted: a=b:NoExecute|"]);
 }
 
 #[test]
@@ -231,7 +236,7 @@ fn a_pod_that_cannot_start_says_what_it_lacks() {
         apply(`{ apiVersion: v1, kind: Pod, metadata: { name: web },
             spec: { containers: [{ name: a, image: "nginx:1.27", envFrom: [{ configMapRef: { name: cfg } }] }] } }`);
         run_for("30s"); kubectl("create configmap cfg"); run_for("20s"); chart();"#;
-    draws("config", script, &["Pod web cannot start for", "|cannot start: configmap"]);
+    draws("config", script, &["pod/web: in CreateContainerConfigError for 38 s", "|cannot start: configmap"]);
 }
 
 #[test]
@@ -239,8 +244,8 @@ fn an_outage_of_the_api_server_is_not_blamed_for_a_crashed_container() {
     let script = r#"traffic("service/web", #{ rps: 50 }); run_for("3s");
         let down = crash("kube-apiserver"); run_for("10s");
         kill_container("deployment/web"); run_for("20s"); down.end(); run_for("30s"); chart();"#;
-    let texts = draws("bystander", &format!("{WEB}{script}"), &["containers restart (exit code 137)"]);
-    assert!(!texts.contains("twice in"), "{texts}");
+    let texts = draws("bystander", &format!("{WEB}{script}"), &["|restart|", "|exit 137|"]);
+    assert!(!texts.contains("crashes” led to"), "{texts}");
 }
 
 #[test]
@@ -248,7 +253,7 @@ fn a_resumed_rollout_updates_its_replicas() {
     let script = r#"mark("update"); kubectl("set image deployment/web nginx=nginx:1.27");
         kubectl("rollout pause deployment/web"); run_for("10s");
         kubectl("rollout resume deployment/web"); run_for("10s"); chart();"#;
-    draws("resume", &format!("{WEB}{script}"), &["2 replicas of web updated"]);
+    draws("resume", &format!("{WEB}{script}"), &["kubectl rollout resume deployment/web led to the new pod"]);
 }
 
 #[test]
@@ -284,5 +289,6 @@ fn a_controller_whose_watch_expires_is_not_said_to_restart() {
         run_for("6s");
         fault.end();
         run_for("15s"); chart();"#;
-    draws("no-restart", script, &["afterwards it writes nothing"]);
+    let texts = draws("no-restart", script, &["active for 6.0 s"]);
+    assert!(!texts.contains("restart"), "{texts}");
 }

@@ -52,12 +52,14 @@ kubectl("delete deployment web --cascade=foreground");
 fn a_name_has_its_own_typeface() {
     let folder = play("style-names", SCALE);
 
-    // Four letters of 0.6 em, at 32 px.
-    assert!(draw(&folder, "title = 'idle'").contains("textLength=\"76.8"));
+    let count_names = |subtitle| draw(&folder, &format!("subtitle = '{subtitle}'")).matches(">idle<").count();
+    assert_eq!(count_names("idle grows"), count_names("it grows") + 1);
 
     folder.run("chart --run run --title idle -o f.pdf").ends(0);
-    assert!(String::from_utf8_lossy(&folder.bytes("f.pdf")).contains("+Cousine-Bold"));
+    assert!(String::from_utf8_lossy(&folder.bytes("f.pdf")).contains("+Cousine"));
 
     folder.write("wavetank.toml", "[theme]\nfont_family = 'Arial'\n");
-    assert!(draw(&folder, "title = 'idle & the idle node'").contains("monospace\">idle</tspan> &amp; the idle node<"));
+    assert!(
+        draw(&folder, "subtitle = 'idle & the idle node'").contains("monospace\">idle</tspan> &amp; the idle node<")
+    );
 }

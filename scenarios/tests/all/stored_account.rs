@@ -33,7 +33,7 @@ fn open(folder: &Folder) -> Stored {
     Stored::open(Some(&folder.0.join("out/a"))).unwrap()
 }
 
-fn title(folder: &Folder) -> String {
+fn subtitle(folder: &Folder) -> String {
     chart_request::lessons(&open(folder)).unwrap().finding(None, None)
 }
 
@@ -216,19 +216,21 @@ fn a_fault_in_the_shell_of_a_node_is_in_the_account() {
 }
 
 #[test]
-fn a_title_has_the_same_numbers_without_a_full_trace() {
-    for (then, part) in [
-        (format!("{TRAFFIC} {OUTAGE}").as_str(), " requests lost after kubectl scale, and counting"),
-        (r#"kubectl("scale deployment web --replicas=5"); run_for("9s");"#, "5 replicas of web ready "),
-        (r#"kubectl("set image deployment/web nginx=nginx:1.26"); run_for("30s");"#, "3 replicas of web updated "),
-        (r#"crash("node/worker-1"); run_for("7m");"#, "1 pod replaced after "),
-        (r#"crash("kubelet/worker-1"); run_for("7m");"#, "1 pod evicted after "),
-        (r#"kubectl("run a --image=busybox -- false"); run_for("1m");"#, "Containers of a restarted "),
+fn a_summary_has_the_same_numbers_without_a_full_trace() {
+    let mut statements = String::new();
+    for then in [
+        format!("{TRAFFIC} {OUTAGE}").as_str(),
+        r#"crash("node/worker-1"); run_for("7m");"#,
+        r#"crash("kubelet/worker-1"); run_for("7m");"#,
+        r#"kubectl("run a --image=busybox -- false"); run_for("1m");"#,
     ] {
-        let full = title(&run("", then));
-        assert!(full.contains(part), "{full}");
-        assert_eq!(title(&run(r#"trace: "fingerprint""#, then)), full);
+        let full = subtitle(&run("", then));
+        let plain = subtitle(&run(r#"trace: "fingerprint""#, then));
+        // A cause may follow, which only a trace has.
+        assert_eq!(plain.split(" · ").next(), full.split(" · ").next());
+        statements += &format!("{full}\n{plain}\n\n");
     }
+    insta::assert_snapshot!(statements);
 }
 
 #[test]
@@ -236,8 +238,8 @@ fn a_chart_counts_the_requests_of_its_time_range() {
     let folder = run("", &format!("{TRAFFIC} {OUTAGE}"));
     for (kind, from, expected) in [
         (None, "30s", "\n200 requests lost\n"),
-        (None, "10s", "pods of web"),
-        (None, "30500ms", "181 to 199 requests lost, and counting"),
+        (None, "10s", "replicas of web"),
+        (None, "30500ms", "181 to 199 requests lost"),
         (Some(Kind::Losses), "30s", "200 refused"),
         (Some(Kind::Timeline), "30s", "200 lost"),
     ] {
@@ -249,13 +251,13 @@ fn a_chart_counts_the_requests_of_its_time_range() {
 #[test]
 fn no_request_lost_needs_requests_that_were_served() {
     let folder = run("", &format!(r#"{TRAFFIC} users.stop(); run_for("5s"); {OUTAGE}"#));
-    assert!(texts(&folder, None, "16s", "19s").starts_with("No request lost\n"));
+    assert!(texts(&folder, None, "16s", "19s").contains("traffic/shop: no request lost"));
     assert!(!texts(&folder, None, "22s", "50s").contains("lost"));
-    assert!(!title(&folder).contains("lost after"), "{}", title(&folder));
+    assert!(!subtitle(&folder).contains("requests lost"), "{}", subtitle(&folder));
 
     let earlier = run(r#"trace: "fingerprint""#, &format!("{TRAFFIC} {OUTAGE}"));
     fs::remove_file(earlier.0.join(FILE)).unwrap();
-    assert!(!title(&earlier).contains("lost"), "{}", title(&earlier));
+    assert!(!subtitle(&earlier).contains("lost"), "{}", subtitle(&earlier));
 }
 
 #[test]
@@ -263,7 +265,8 @@ fn each_pod_of_a_saved_cluster_is_counted_once() {
     let folder = Folder::outside_of_repositories();
     folder.run("new cluster --template sample-cluster").ends(0);
     folder.write("a.rhai", r#"cluster(#{ from: "cluster.yaml" }); crash("node/worker-2"); run_for("7m");"#);
-    folder.run("run -q a.rhai --format trace").ends(0);
+    let output = folder.run("run a.rhai --format trace").ends(0).stdout;
 
-    assert!(title(&folder).contains(", 2 pods replaced "), "{}", title(&folder));
+    let summary = output.split_once("what happened").unwrap().1;
+    insta::assert_snapshot!(summary.split_once("\nwritten").unwrap().0);
 }

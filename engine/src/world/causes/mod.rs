@@ -158,13 +158,13 @@ impl World {
             }
             Event::Silence { client, server } => return self.find_obstacle_to(*client, Process::ApiServer(*server)),
             Event::Kubelet(_, KubeletEvent::StatusCheck) => Origin::Heartbeat,
-            Event::Kubelet(_, KubeletEvent::Evict)
-            | Event::ControllerManager(_, ControllerManagerEvent::Tick(_))
-            | Event::Custom(_, CustomEvent::Resync) => Origin::Check,
-            Event::MetricsServer(MetricsEvent::Scrape) => Origin::Scrape,
-            Event::ApiServer(_, ApiServerEvent::Compact) | Event::Kubelet(_, KubeletEvent::CollectImages) => {
-                Origin::Housekeeping
+            Event::Kubelet(_, KubeletEvent::Evict) | Event::ControllerManager(_, ControllerManagerEvent::Tick(_)) => {
+                Origin::Check
             }
+            Event::MetricsServer(MetricsEvent::Scrape) => Origin::Scrape,
+            Event::ApiServer(_, ApiServerEvent::Compact)
+            | Event::Custom(_, CustomEvent::Resync)
+            | Event::Kubelet(_, KubeletEvent::CollectImages) => Origin::Housekeeping,
             _ => return None,
         };
         Some(origin.as_cause())

@@ -130,6 +130,14 @@ impl<'a> Excerpt<'a> {
         self.records.binary_search_by_key(&id, |record| record.id.0).ok().map(|place| &self.records[place])
     }
 
+    pub(super) fn find_cause_before_waits(&self, record: &Record) -> Option<&Record> {
+        let mut cause = self.find(record.cause.0)?;
+        while matches!(cause.note.what, What::Wait(_)) {
+            cause = self.find(cause.cause.0)?;
+        }
+        Some(cause)
+    }
+
     /// The requests, each with its calls of webhooks and its reply.
     pub(super) fn list_exchanges(&self) -> BTreeMap<u64, Exchange<'_>> {
         let mut exchanges = BTreeMap::new();

@@ -9,7 +9,7 @@ use objects::{Key, Kind};
 use protocol::client::Agent;
 use protocol::request::{Subresource, Verb};
 use protocol::trace::note::{Change, PodStep};
-use protocol::trace::{Record, What};
+use protocol::trace::{Origin, Record, What};
 
 use super::distinctions::Distinctions;
 use super::excerpt::Exchange;
@@ -242,7 +242,10 @@ impl<'a> Reader<'a> {
 
     /// Draws the watch event that a record follows from, or hands on that of its cause.
     fn follow_cause(&mut self, record: &'a Record, at: u64) {
-        let Some(cause) = self.context.excerpt.find(record.cause.0) else { return };
+        if matches!(record.note.what, What::Wait(_)) {
+            return;
+        }
+        let Some(cause) = self.context.excerpt.find_cause_before_waits(record) else { return };
         let (What::Committed { change, .. }, Some(object)) = (&cause.note.what, &cause.note.object) else {
             let trigger = self.triggers.get(&cause.id.0).copied();
             return self.triggers.extend(trigger.map(|trigger| (record.id.0, trigger)));
@@ -293,7 +296,7 @@ impl<'a> Reader<'a> {
             NO_REPLY.clone_into(&mut message.answer);
         }
 
-        let cause = excerpt.find(record.cause.0).map(|cause| &cause.note.what);
+        let cause = excerpt.find_cause_before_waits(record).map(|cause| &cause.note.what);
         let expiry = self.context.facts.account.faults.iter().rfind(|it| {
             it.expires_watches
                 && it.began <= at
@@ -458,8 +461,11 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The timer of a resync is set when a controller starts.
     fn is_resync(&self, record: &Record, at: u64) -> bool {
+        if let Some(origin) = record.origin {
+            return origin == Origin::Housekeeping;
+        }
+        // In older traces, the cause of a resync is the start of its controller.
         let start = self.context.excerpt.find(record.cause.0).filter(|cause| matches!(cause.note.what, What::Started));
         start.is_some_and(|start| at >= self.context.excerpt.find_instant(start) + SECOND)
     }
