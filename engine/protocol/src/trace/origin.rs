@@ -24,7 +24,7 @@ pub enum Origin {
     Schedule,
     /// The timer of the metrics server.
     Scrape,
-    /// A timer for compaction, for the expiry of etcd's leases or for the removal of unused images.
+    /// A timer for compaction, for a resync, for the expiry of etcd's leases or for the removal of unused images.
     Housekeeping,
 }
 
