@@ -180,7 +180,7 @@ fn requests_that_wait_for_a_long_timeout_are_no_good_news() {
     folder.run("run t.rhai --format trace --out a").says("none lost");
     folder.run("run t.rhai --format trace,svg --out b --set port=81").says("without an answer");
     let chart = folder.read("b/timeline.svg");
-    assert!(chart.contains("Requests get no answer") && !chart.contains("none lost"));
+    assert!(chart.contains("waiting for answers") && !chart.contains("none lost"));
     folder.run("diff a b").says("Unanswered requests of traffic web: none in a");
 
     folder.run("test t.rhai --update").ends(0);

@@ -76,7 +76,7 @@ impl World {
         found.or(Some(self.cause))
     }
 
-    /// Why a member no longer hears the leader that it has had since a record, or, as the leader, its followers.
+    /// Why a member gets nothing from the leader that it has had since a record, or, as leader, from its followers.
     fn find_loss_of_leader(&self, member: u8, leader: u8, since: RecordId) -> Option<RecordId> {
         // The leader's process may be running again already.
         let end = self.causes.ends.get(&Process::Etcd(leader)).copied().filter(|end| *end > since);

@@ -27,7 +27,7 @@ pub(super) struct Leases {
     failures: BTreeMap<Process, Failure>,
 }
 
-/// What a process has last met since it has written its Lease. The obstacle may be gone when somebody gives up.
+/// What a process has last met since it has written its Lease. The obstacle may be gone when a client gives up.
 #[derive(Clone, Copy, Debug, Default)]
 struct Failure {
     obstacle: Option<RecordId>,

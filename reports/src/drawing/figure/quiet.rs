@@ -6,7 +6,7 @@ use crate::drawing::{Period, overlap, within, words};
 use crate::meanings::Tone;
 use crate::timeline::Mark;
 
-/// Changes cannot be told apart in less than this part of the axis.
+/// Changes cannot be distinguished in less than this part of the axis.
 const NARROW: u64 = 25;
 
 /// The periods to cut out. A wait may be the lesson although no row shows it, so the run is asked too.
