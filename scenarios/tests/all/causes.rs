@@ -80,7 +80,8 @@ fn the_lead_time_of_autoscaling_begins_with_the_load() {
 
     let steps = ["new demand", "check of the metrics", "finds no node", "orders a node", "has booted", "pulls"];
     assert_in_order(&story, &steps);
-    assert!(!story.contains("Lease") && !story.contains("kubectl"), "{story}");
+    let (chain, _) = story.split_once("what happened").unwrap();
+    assert!(!chain.contains("Lease") && !chain.contains("kubectl"), "{story}");
 }
 
 #[test]

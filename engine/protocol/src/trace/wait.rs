@@ -163,7 +163,7 @@ impl Awaited {
         }
     }
 
-    /// Whether the record is written at the end of the wait, because no component knows at the start that there will be one.
+    /// Whether the record is written at the end of the wait, because the wait is not yet known at its start.
     pub fn is_recorded_at_end(self) -> bool {
         matches!(
             self,
