@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::keep_record;
 use super::obstacles::pick_oldest;
+use super::{Explanation, keep_record};
 use crate::world::World;
 use etcd::{AlarmKind, EtcdNote};
 use kernel::Endpoint;
@@ -53,41 +53,43 @@ impl World {
         }
     }
 
-    pub(super) fn explain_election(&self, member: u8, step: EtcdNote) -> Option<RecordId> {
+    pub(super) fn explain_election(&self, member: u8, step: EtcdNote) -> Explanation {
         let Elections { campaign, victory, .. } = self.causes.elections;
         let of_term = |known: Option<(u64, RecordId)>, term| Some(known.filter(|known| known.0 == term)?.1);
 
         let found = match (step, self.belief_of(member)) {
-            (EtcdNote::Leader { member: leader, term }, _) if leader != member => of_term(victory, term),
+            (EtcdNote::Leader { member: leader, term }, _) if leader != member => {
+                Explanation::caused_by(of_term(victory, term))
+            }
             (
                 EtcdNote::Campaigned { .. } | EtcdNote::LeaderLost { .. } | EtcdNote::Leader { .. },
                 Belief::Leaderless { since } | Belief::Started { since },
-            ) => Some(since),
+            ) => Explanation::caused_by(Some(since)),
             (EtcdNote::Campaigned { .. }, Belief::Led { leader, since }) => {
-                self.find_loss_of_leader(member, leader, since)
+                self.explain_loss_of_leader(member, leader, since)
             }
-            (EtcdNote::LeaderLost { term }, Belief::Led { leader, since }) => {
-                let rival = of_term(campaign, term).filter(|rival| *rival > since);
-                rival.or_else(|| self.find_loss_of_leader(member, leader, since))
-            }
-            _ => return None,
+            (EtcdNote::LeaderLost { term }, Belief::Led { leader, since }) => match of_term(campaign, term) {
+                Some(rival) if rival > since => Explanation::caused_by(Some(rival)),
+                _ => self.explain_loss_of_leader(member, leader, since),
+            },
+            _ => return Explanation::default(),
         };
         // The member's own cause may be any request that it has handled within the same event.
-        found.or(Some(self.cause))
+        Explanation { cause: found.cause.or(Some(self.cause)), ..found }
     }
 
     /// Why a member gets nothing from the leader that it has had since a record, or, as leader, from its followers.
-    fn find_loss_of_leader(&self, member: u8, leader: u8, since: RecordId) -> Option<RecordId> {
+    fn explain_loss_of_leader(&self, member: u8, leader: u8, since: RecordId) -> Explanation {
         // The leader's process may be running again already.
         let end = self.causes.ends.get(&Process::Etcd(leader)).copied().filter(|end| *end > since);
         let silence = self.find_obstacle_to(Endpoint::Etcd(member), Process::Etcd(leader));
         let obstacle = pick_oldest([end, silence, self.find_lack_of_leader(leader), self.find_loss_of_quorum(leader)]);
 
         // An event with a cause is no timeout: the leader hands over on request.
-        if obstacle.is_some() || keep_record(self.cause).is_some() {
-            return obstacle;
+        if keep_record(self.cause).is_some() {
+            return Explanation::caused_by(obstacle);
         }
-        self.find_slowdown(&[Process::Etcd(member), Process::Etcd(leader)])
+        Explanation::of_timeout(obstacle, self.find_slowdown(&[Process::Etcd(member), Process::Etcd(leader)]))
     }
 
     /// The obstacle since which a member reaches too few voters for a majority.

@@ -69,19 +69,21 @@ impl World {
     /// Explains a wait that has ended because a Lease was not renewed. `key` is that of the Lease or the node.
     pub(super) fn explain_silence(&self, awaited: Awaited, by: Agent, key: &Key) -> Explanation {
         match (awaited, find_process(by)) {
-            (Awaited::LeaseRenewal, Some(leader)) => Explanation {
-                cause: self.find_failure_to_renew(leader),
-                behind: self.causes.leases.failures.get(&leader).and_then(|failure| failure.reply),
-            },
-            (Awaited::LeaderLease, _) => Explanation::caused_by(self.find_end_of_holder(key)),
-            (Awaited::NodeHeartbeat, _) => Explanation::caused_by(self.find_silence_of_node(key)),
+            (Awaited::LeaseRenewal, Some(leader)) => {
+                let found = self.explain_failure_to_renew(leader);
+                let reply = self.causes.leases.failures.get(&leader).and_then(|failure| failure.reply);
+                Explanation { behind: found.behind.or(reply), ..found }
+            }
+            (Awaited::LeaderLease, _) => self.explain_end_of_holder(key).unwrap_or_default(),
+            (Awaited::NodeHeartbeat, _) => self.explain_silence_of_node(key).unwrap_or_default(),
             _ => Explanation::default(),
         }
     }
 
-    fn find_failure_to_renew(&self, process: Process) -> Option<RecordId> {
+    fn explain_failure_to_renew(&self, process: Process) -> Explanation {
         let earlier = self.causes.leases.failures.get(&process).and_then(|failure| failure.obstacle);
-        self.find_obstacle_to_writes(process).or(earlier).or_else(|| self.find_slowdown_of_writes(process))
+        let obstacle = self.find_obstacle_to_writes(process).or(earlier);
+        Explanation::of_timeout(obstacle, self.find_slowdown_of_writes(process))
     }
 
     fn find_slowdown_of_writes(&self, process: Process) -> Option<RecordId> {
@@ -90,19 +92,22 @@ impl World {
         self.find_slowdown(&path)
     }
 
-    fn find_end_of_holder(&self, lease: &Key) -> Option<RecordId> {
+    fn explain_end_of_holder(&self, lease: &Key) -> Option<Explanation> {
         let (holder, written) = *self.causes.leases.holders.get(lease)?;
-        let end = self.causes.ends.get(&holder).copied().filter(|end| *end > written);
-        end.or_else(|| self.find_failure_to_renew(holder))
+        Some(match self.causes.ends.get(&holder) {
+            Some(end) if *end > written => Explanation::caused_by(Some(*end)),
+            _ => self.explain_failure_to_renew(holder),
+        })
     }
 
-    fn find_silence_of_node(&self, node: &Key) -> Option<RecordId> {
+    fn explain_silence_of_node(&self, node: &Key) -> Option<Explanation> {
         let number = self.setup.nodes.iter().position(|spec| spec.name == node.name)?;
-        if let Some(failure) = self.find_failure_to_renew(Process::Kubelet(number as u32)) {
-            return Some(failure);
-        }
+        let found = self.explain_failure_to_renew(Process::Kubelet(number as u32));
+        Some(Explanation::of_timeout(found.cause, found.behind.or_else(|| self.find_fault_of_node_watch())))
+    }
 
-        // The kubelet writes its heartbeats, so the node controller does not get them.
+    /// What delays the heartbeats on their way from the API server to the node controller.
+    fn find_fault_of_node_watch(&self) -> Option<RecordId> {
         let manager = self.controller_managers.iter().position(|manager| manager.leading())?;
         self.faults.find_record(&Target::Watches(Endpoint::ControllerManager(manager as u8)))
     }

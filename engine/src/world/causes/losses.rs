@@ -63,8 +63,15 @@ impl World {
         let Some((flow, lost)) = flow.and_then(|flow| Some((flow, flow.first_lost()?))) else {
             return Explanation::default();
         };
-        if let Some(obstacle) = self.find_cause_of_old_rules(&flow.spec, lost) {
-            return Explanation { cause: Some(obstacle), behind: Some(named) };
+        let obstacle = self.find_obstacle_of_proxy(lost.from);
+        // Rules always lag a little, so the first loss may have come without the delay too.
+        let delay = self.faults.find_record(&Target::Watches(Endpoint::Proxy(lost.from)));
+        if obstacle.or(delay).is_some() && self.has_followed_old_rules(&flow.spec, lost) {
+            return match (obstacle, lost.address) {
+                (Some(_), _) => Explanation { cause: obstacle, behind: Some(named) },
+                (None, Some(_)) => Explanation::held_up_by(delay),
+                (None, None) => Explanation { cause: Some(lost.stream), behind: delay },
+            };
         }
 
         Explanation::caused_by(match lost.cause {
@@ -77,21 +84,20 @@ impl World {
         })
     }
 
-    /// What keeps kube-proxy from writing rules that would have sent the request to another pod.
-    fn find_cause_of_old_rules(&self, spec: &FlowSpec, lost: &LostRequest) -> Option<RecordId> {
-        let has_met_nobody = match lost.cause? {
-            LossCause::NoEndpoints => true,
-            LossCause::NotListening | LossCause::NodeDown | LossCause::ClosedPort(_) => lost.address.is_some(),
+    /// Whether rules that are up to date would have sent the request to another pod.
+    fn has_followed_old_rules(&self, spec: &FlowSpec, lost: &LostRequest) -> bool {
+        let has_met_nobody = match lost.cause {
+            Some(LossCause::NoEndpoints) => true,
+            Some(LossCause::NotListening | LossCause::NodeDown | LossCause::ClosedPort(_)) => lost.address.is_some(),
             _ => false,
         };
         if !has_met_nobody || !lost.follows_rules {
-            return None;
+            return false;
         }
 
-        let obstacle = self.find_obstacle_of_proxy(lost.from)?;
         let door = Door { port: spec.port.as_deref(), outside: spec.outside };
-        let right = self.list_stored_endpoints(&spec.service, door, lost.from)?;
-        lost.address.is_none_or(|address| !right.contains(&address)).then_some(obstacle)
+        let right = self.list_stored_endpoints(&spec.service, door, lost.from);
+        right.is_some_and(|right| lost.address.is_none_or(|address| !right.contains(&address)))
     }
 
     fn find_obstacle_of_proxy(&self, node: u32) -> Option<RecordId> {
@@ -100,9 +106,7 @@ impl World {
             self.find_obstacle_to(proxy, Process::ApiServer(server))
         });
         let back_off = self.causes.proxies.get(&node).and_then(|history| history.back_off);
-        pick_oldest([self.find_halt(Process::Proxy(node)), silence])
-            .or(back_off)
-            .or_else(|| self.faults.find_record(&Target::Watches(proxy)))
+        pick_oldest([self.find_halt(Process::Proxy(node)), silence]).or(back_off)
     }
 
     /// The endpoints that the rules of a node would have if they were up to date; `None` if they would have none.
@@ -177,7 +181,9 @@ impl World {
         let of_nodes = targets.iter().filter_map(|target| self.faults.find_record(target));
         let faults = &self.packets.path().pod_faults;
         let of_pods = faults.active.iter().filter(|(id, fault)| faults.met.contains(id) && self.can_lose(fault, lost));
-        keep_only(of_nodes.chain(of_pods.filter_map(|(id, _)| self.faults.record_of(*id))))
+        let cuts = of_pods.clone().filter(|(_, fault)| matches!(fault.effect, PodEffect::Cut(_)));
+        let cut = keep_only(cuts.filter_map(|(id, _)| self.faults.record_of(*id)));
+        cut.or_else(|| keep_only(of_nodes.chain(of_pods.filter_map(|(id, _)| self.faults.record_of(*id)))))
     }
 
     fn can_lose(&self, fault: &PodFault, lost: &LostRequest) -> bool {

@@ -67,6 +67,11 @@ impl Explanation {
         Explanation { cause, behind: None }
     }
 
+    /// Nothing records whether a slowdown was enough for a timeout, so a slowdown is never the cause.
+    fn of_timeout(obstacle: Option<RecordId>, slowdown: Option<RecordId>) -> Self {
+        if obstacle.is_some() { Self::caused_by(obstacle) } else { Self::held_up_by(slowdown) }
+    }
+
     fn held_up_by(behind: Option<RecordId>) -> Self {
         Explanation { cause: None, behind }
     }
@@ -184,7 +189,7 @@ impl World {
 
     fn explain(&self, named: RecordId, note: &Note) -> Explanation {
         match (&note.what, note.by, &note.object) {
-            (What::Etcd(step), Agent::Etcd(member), _) => Explanation::caused_by(self.explain_election(member, *step)),
+            (What::Etcd(step), Agent::Etcd(member), _) => self.explain_election(member, *step),
             // A watch of etcd that catches up does not know the causes of its events.
             (What::Committed { revision, .. }, ..) if keep_record(named).is_none() => {
                 Explanation::caused_by(self.causes.deliveries.find_write(*revision))

@@ -15,10 +15,11 @@ impl World {
     /// Why a process does nothing: its end, or the fault that makes it hang.
     pub(super) fn find_halt(&self, process: Process) -> Option<RecordId> {
         if self.is_running(process) {
-            self.faults.find_record(&Target::Hangs(process))
-        } else {
-            self.causes.ends.get(&process).copied()
+            return self.faults.find_record(&Target::Hangs(process));
         }
+        // The fault that has ended the process may be over, while a later fault keeps the process down.
+        let held_down = Target::list_stops(process).iter().filter_map(|target| self.faults.find_record(target)).min();
+        self.causes.ends.get(&process).copied().max(held_down)
     }
 
     /// The fault that cuts a link in either direction.
