@@ -48,25 +48,28 @@ impl Processes {
         }
         let mut step = Step { record: record.id.0, cause: 0, at, act, object: None, updates };
         // A fault and the ends or starts of the processes that it hits are one step, in whichever order they come.
-        if let Act::Fault { name, is_over } = &step.act {
-            let (hits, is_over) = (effect_of(&self.faults.get(name, setup), &journal.roster).hits, *is_over);
-            let is_part = |other: &Step| match other.act {
-                Act::Starts(process) => is_over && other.at == at && hits.contains(&process),
-                Act::Ends(process, _) => !is_over && other.at == at && hits.contains(&process),
-                _ => false,
-            };
-            while let Some(part) = journal.pop_if(is_part) {
-                step.updates.extend(part.updates);
+        if matches!(step.act, Act::Fault { .. }) {
+            while journal.steps.last().is_some_and(|last| self.is_part_of_fault(last, &step, setup, &journal.roster)) {
+                step.updates.extend(journal.pop_if(|_| true).expect("the journal has a last step").updates);
             }
-        } else if let Act::Ends(process, _) = step.act
-            && let Some(last) = journal.steps.last().filter(|last| last.at == at)
-            && matches!(last.updates.first(), Some(Update::Fault(_, Some(fault))) if fault.hits.contains(&process))
+        } else if let Some(last) = journal.steps.last()
+            && self.is_part_of_fault(&step, last, setup, &journal.roster)
             && let Some(last) = journal.edit(last.record)
         {
             last.updates.extend(step.updates);
             return;
         }
         journal.add(step);
+    }
+
+    fn is_part_of_fault(&self, part: &Step, fault: &Step, setup: &Setup, roster: &Roster) -> bool {
+        match (&fault.act, &part.act) {
+            (Act::Fault { name, is_over: true }, Act::Starts(process))
+            | (Act::Fault { name, is_over: false }, Act::Ends(process, _)) => {
+                part.at == fault.at && effect_of(&self.faults.get(name, setup), roster).hits.contains(process)
+            }
+            _ => false,
+        }
     }
 
     fn news(&mut self, record: &Record, setup: &Setup, journal: &mut Journal) -> Option<(Act, Vec<Update>)> {
