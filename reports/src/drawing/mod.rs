@@ -55,11 +55,20 @@ pub struct Look {
     /// Whether the axis counts from the start of the script, as a clock beside it does, and not from the first mark.
     #[doc(hidden)]
     pub has_script_time: bool,
+    /// The title if there is no `title`. Unlike that, it keeps the subtitle.
+    heading: Option<String>,
 }
 
 impl Look {
     pub fn of(size: Size) -> Look {
         Look { size, ..Look::default() }
+    }
+
+    /// A cluster that was created within a section has no mark with the section's heading.
+    #[doc(hidden)]
+    pub fn of_section(size: Size, heading: &str) -> Look {
+        let heading = Some(words::plain(heading)).filter(|heading| !heading.is_empty());
+        Look { heading, ..Look::of(size) }
     }
 }
 
@@ -176,13 +185,19 @@ impl Lessons {
     /// Draws the default description.
     fn draw(&self, frame: Frame, look: &Look, theme: &Theme) -> Scene {
         let run = Run { name: "", lessons: self, extras: &Extras::default() };
-        let description = Description { title: look.title.clone(), ..Description::default() };
+        let description = Description {
+            title: look.title.clone().or(look.heading.clone()),
+            has_finding_below: look.title.is_none(),
+            ..Description::default()
+        };
 
         let sheet = Sheet::new(look, theme);
         match sheet.fit(&[View { run: &run, frame }], &description) {
             Ok(figure) => figure.scene,
             // This function has no way to report a measure that the run lacks.
-            Err(_) if description.has_measures() => self.draw(frame, &Look { title: None, ..look.clone() }, theme),
+            Err(_) if description.has_measures() => {
+                self.draw(frame, &Look { title: None, heading: None, ..look.clone() }, theme)
+            }
             Err(error) => unreachable!("the rules name only what the run has, but {error}"),
         }
     }

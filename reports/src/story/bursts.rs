@@ -123,9 +123,14 @@ impl Burst {
 
     pub fn explain(&self, log: &Log<'_>, nth: usize, count: usize, all: bool) -> Story {
         let subject = format!("traffic/{}", self.stream);
+        let cause = log.entry(self.began).cause.map(|cause| &log.entry(cause as Place).act);
+        let reach = match cause {
+            Some(Act::Traffic(first)) if first.step == TrafficStep::Begins => "The trace has no cause for",
+            _ => "The steps lead to",
+        };
         Story {
             headline: format!("{subject} {}", self.describe(log)),
-            note: format!("This is burst {nth} of {count}. The steps lead to its first lost request"),
+            note: format!("This is burst {nth} of {count}. {reach} its first lost request"),
             ended: self.find_end(log),
             ..Story::new(&subject, "", LOST).with_chain(log, self.began, all)
         }

@@ -3,7 +3,7 @@
 //! [`LedTo`] has private fields, so no other module can state a cause. Unlike a [`Log`](super::Log), the reader keeps
 //! only the origin of each record, which is cheap enough for the summary of every run.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use etcd::EtcdNote;
@@ -13,7 +13,9 @@ use objects::{ConditionStatus, Key, Kind};
 use protocol::client::Agent;
 use protocol::process::Ending;
 use protocol::trace::note::{Change, PodState, TrafficStep};
-use protocol::trace::{Record, What};
+use protocol::trace::{Awaited, Record, What};
+
+use super::words::has_pods;
 
 /// A chain of recorded causes leads from a command or a fault to another record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,6 +70,8 @@ struct FollowedPod {
     is_deleted: bool,
     /// The origin of its creation, until it has been ready.
     created_by: Option<u32>,
+    /// No record has the result of its last write, so the next record may show an old change.
+    has_unreported_write: bool,
 }
 
 /// Reads the records of a run in order.
@@ -81,6 +85,10 @@ pub(crate) struct Origins {
     pods: Lookup<Key, FollowedPod>,
     unready_nodes: BTreeSet<Key>,
     etcd_leader: Option<Agent>,
+    /// For each workload, the origins of the commands that have written it since its last successful reconcile.
+    unread: BTreeMap<(Kind, Key), BTreeSet<Option<u32>>>,
+    /// Whether an API server has lost its watch of pods in etcd, and reports no writes.
+    misses_writes: bool,
     found: Vec<LedTo>,
 }
 
@@ -91,6 +99,7 @@ impl Origins {
         if self.stretches.last().is_none_or(|last| last.1 != origin) {
             self.stretches.push((record.id.0, origin));
         }
+        self.follow_writes(record, origin);
         if is_new {
             self.read_effect(at, record, origin);
         }
@@ -118,6 +127,7 @@ impl Origins {
             What::Input { text } => Origin::Input(text.clone()),
             // Their cause is only the last of many writes or requests.
             What::Etcd(EtcdNote::NoSpace { .. }) | What::Ended { how: Ending::OutOfMemory } => return None,
+            What::Reconcile if self.reads_several_commands(record) => return None,
             _ => {
                 let later = self.stretches.partition_point(|(first, _)| *first <= record.cause.0);
                 return self.stretches[..later].last()?.1;
@@ -125,6 +135,31 @@ impl Origins {
         };
         self.origins.push((at, origin));
         u32::try_from(self.origins.len() - 1).ok()
+    }
+
+    /// No record says which of the commands such a reconcile acts on.
+    fn reads_several_commands(&self, reconcile: &Record) -> bool {
+        reconcile.note.object.as_ref().and_then(|object| self.unread.get(object)).is_some_and(|all| all.len() > 1)
+    }
+
+    fn follow_writes(&mut self, record: &Record, origin: Option<u32>) {
+        let Some(object) = &record.note.object else { return };
+        match (&record.note.what, object.0) {
+            (What::Wait(wait), Kind::Pod) if wait.awaited == Awaited::WatchCache => self.misses_writes = true,
+            (What::Committed { .. }, Kind::Pod) => self.misses_writes = false,
+            (What::Reply { verb, code: ..300, .. }, Kind::Pod) if self.misses_writes && verb.mutating() => {
+                let pod = self.pods.entry(object.1.clone()).or_default();
+                pod.created_by = None;
+                pod.has_unreported_write = true;
+            }
+            (What::Reply { to: Agent::Kubectl(_), verb, code: ..300, .. }, kind)
+                if has_pods(kind) && verb.mutating() =>
+            {
+                self.unread.entry(object.clone()).or_default().insert(origin);
+            }
+            (What::Reconciled { error }, _) if error.is_empty() => drop(self.unread.remove(object)),
+            _ => {}
+        }
     }
 
     fn read_effect(&mut self, at: u64, record: &Record, origin: Option<u32>) {
@@ -155,7 +190,8 @@ impl Origins {
                 self.follow_pod(at, pod, *state, origin);
             }
             (What::Committed { change: Change::Deleted, .. }, Some((Kind::Pod, pod))) => {
-                let was_deleted = self.pods.swap_remove(pod).is_some_and(|pod| pod.is_deleted);
+                let was_deleted =
+                    self.pods.swap_remove(pod).is_some_and(|pod| pod.is_deleted || pod.has_unreported_write);
                 if !was_deleted {
                     self.add(at, origin, Effect::PodDeleted(pod.clone()));
                 }
@@ -166,6 +202,7 @@ impl Origins {
 
     fn follow_pod(&mut self, at: u64, key: &Key, state: PodState, origin: Option<u32>) {
         let pod = self.pods.entry(key.clone()).or_default();
+        let origin = if std::mem::take(&mut pod.has_unreported_write) { None } else { origin };
         let was_ready = std::mem::replace(&mut pod.is_ready, state.ready);
         if std::mem::replace(&mut pod.is_deleted, state.deleting) {
             return;

@@ -69,7 +69,7 @@ pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<
     let name = &component.name;
     let state = question.state.map(ComponentState::read).transpose()?;
     let mut episodes = list_episodes(log, component);
-    episodes.retain(|episode| state.map_or(episode.is_outage(), |state| episode.state == state));
+    episodes.retain(|episode| state.map_or(episode.is_outage(log), |state| episode.state == state));
 
     let count = episodes.len();
     let nth = question.nth.unwrap_or(count);
@@ -94,8 +94,12 @@ pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<
 }
 
 impl Episode {
-    pub fn is_outage(&self) -> bool {
-        !matches!(self.state, ComponentState::Started | ComponentState::Leading)
+    fn is_outage(&self, log: &Log<'_>) -> bool {
+        // The members give up a silent leader just before they elect the next. The outage is the silence before that.
+        let first = log.entry(self.began);
+        let is_brief = self.ended.is_some_and(|end| log.entry(end).at - first.at < WAIT);
+        let is_election = is_brief && matches!(first.act, Act::Member(EtcdNote::LeaderLost { .. }));
+        !is_election && !matches!(self.state, ComponentState::Started | ComponentState::Leading)
     }
 
     pub fn is_about_leadership(&self) -> bool {
@@ -147,12 +151,6 @@ pub(super) fn list_episodes(log: &Log<'_>, component: &Component) -> Vec<Episode
     for place in &log.landmarks {
         reader.take(*place);
     }
-    // The members give up a silent leader just before they elect the next. The outage is the silence before that.
-    reader.episodes.retain(|episode| {
-        let first = log.entry(episode.began);
-        let is_brief = episode.ended.is_some_and(|end| log.entry(end).at - first.at < WAIT);
-        !(is_brief && matches!(first.act, Act::Member(EtcdNote::LeaderLost { .. })))
-    });
     reader.episodes
 }
 

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use kernel::sort::SharedSort;
+use protocol::client::Agent;
 use protocol::trace::Awaited;
 
 use super::Story;
@@ -10,6 +11,8 @@ use super::chain::chain;
 use super::log::{Act, Log, Place};
 use super::steps::WAIT;
 use super::text::instant;
+use super::words;
+use crate::account::FaultKind;
 
 /// Limit on the second causes that one story explains, and on those that are compared for that.
 const MAX_TOLD: usize = 2;
@@ -25,6 +28,7 @@ struct SecondCause {
 /// The stories of the second causes that explain the most time. For each component and root, one is enough.
 pub(super) fn explain(log: &Log<'_>, links: &[Place], namespace: &str, all: bool) -> Vec<Story> {
     let mut causes = Vec::from_iter(links.iter().filter_map(|place| find_second_cause(log, *place)));
+    causes.extend(links.iter().filter_map(|place| find_shared_write(log, *place, links)));
     causes.shared_sort_by_key(|cause| Reverse(cause.delay));
 
     let mut roots = Vec::new();
@@ -41,12 +45,44 @@ pub(super) fn explain(log: &Log<'_>, links: &[Place], namespace: &str, all: bool
     stories
 }
 
+fn disturbs_watches(log: &Log<'_>, fault: &str) -> bool {
+    matches!(log.faults.get(fault, log.setup).kind(), Some(FaultKind::WatchDelay | FaultKind::WatchDrop))
+}
+
+/// Another command's write that a delayed reconcile has read together with the write in the chain.
+fn find_shared_write(log: &Log<'_>, place: Place, links: &[Place]) -> Option<SecondCause> {
+    let reconcile = log.entry(place);
+    let is_delayed = log.behind.contains_key(&place) || log.behind.contains_key(&(reconcile.cause? as Place));
+    let workload = log.object(reconcile)?;
+    if !matches!(reconcile.act, Act::Reconcile) || !is_delayed || !words::has_pods(workload.kind) {
+        return None;
+    }
+
+    for record in (0..place).rev().filter(|earlier| log.entry(*earlier).object == reconcile.object) {
+        let earlier = log.entry(record);
+        match earlier.act {
+            Act::Reconcile => break,
+            Act::Committed(_) if !links.contains(&log.first_report(record)) && is_by_command(log, record) => {
+                let headline = format!("The reconcile at {} also read this write:", instant(reconcile.at));
+                return Some(SecondCause { record, headline, delay: i64::MAX });
+            }
+            _ => {}
+        }
+    }
+    None
+}
+
+fn is_by_command(log: &Log<'_>, write: Place) -> bool {
+    let request = chain(log, write, |place| matches!(log.entry(place).act, Act::Request { .. }))[0];
+    matches!(log.entry(request).act, Act::Request { from: Agent::Kubectl(_), .. })
+}
+
 fn find_second_cause(log: &Log<'_>, place: Place) -> Option<SecondCause> {
     let record = *log.behind.get(&place)?;
     let entry = log.entry(place);
     let component = log.name(log.actor(entry));
     let at = instant(entry.at);
-    let mut delay = entry.at - log.entry(entry.cause? as Place).at;
+    let mut delay = entry.cause.map_or(0, |cause| entry.at - log.entry(cause as Place).at);
 
     let is_late = delay >= WAIT;
     let headline = match (&entry.act, &log.entry(record).act) {
@@ -54,12 +90,18 @@ fn find_second_cause(log: &Log<'_>, place: Place) -> Option<SecondCause> {
             delay = i64::MAX;
             match second {
                 Act::Rules => "Where the old rules came from:".to_owned(),
+                Act::Traffic(_) => return None,
+                Act::FaultBegan(label) if disturbs_watches(log, label) => "What delayed the new rules:".to_owned(),
                 _ => "Why the pod in the old rules did not answer:".to_owned(),
             }
         }
         (Act::Reply { code, .. }, _) => format!("Why {component} got the error {code} at {at}:"),
         // The step itself names such a fault.
-        (Act::Wait(_), Act::FaultBegan(_) | Act::FaultEnded(_)) => return None,
+        (Act::Wait(wait), Act::FaultBegan(_) | Act::FaultEnded(_)) if wait.awaited == Awaited::Delivery => return None,
+        (Act::Wait(_) | Act::Member(_), Act::FaultBegan(_)) => {
+            delay = i64::MAX;
+            format!("A fault slowed messages down when {component} gave up at {at}. The trace has no other reason:")
+        }
         (Act::Wait(wait), _) if is_late && wait.awaited == Awaited::Delivery => {
             format!("Why {component} had to wait until {at}:")
         }

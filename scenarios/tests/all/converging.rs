@@ -261,7 +261,7 @@ fn a_rule_replaces_a_step_and_the_review_says_what_happens_without_it() {
     let sections = [("Stop the scheduler", commands.as_str())];
     let folder = course("", &sections);
     folder.run("book").says("with problems");
-    assert!(folder.read("site/review.html").contains("Deleting its mirror pod does not stop kube-scheduler"));
+    assert!(folder.read("site/review.html").contains("kubectl run led to the new pod web"));
 
     let stop = "docker exec kind-control-plane mv /etc/kubernetes/manifests/kube-scheduler.yaml /tmp && sleep 30";
     let rule = format!(r#"{{ command = "kubectl delete", replace = "{stop}", reason = "that is a mirror pod" }}"#);
@@ -301,12 +301,12 @@ fn the_author_is_told_what_would_mislead_although_nothing_fails() {
 }
 
 #[test]
-fn the_title_of_a_section_has_the_reason_for_which_a_pod_waited_there() {
+fn the_chart_of_a_section_has_the_reason_for_which_a_pod_waited_there() {
     let commands = "kubectl cordon $(kubectl get nodes -o name)\nkubectl run web --image=nginx:1.27\n\
                     kubectl uncordon $(kubectl get nodes -o name)";
     let folder = course("", &[("Cordon", commands)]);
     folder.run("book").ends(0);
-    assert!(folder.read("site/a.html").contains("(unschedulable), until kubectl uncordon"));
+    assert!(folder.read("site/a.html").contains("pod/web: unschedulable for"));
 }
 
 #[test]

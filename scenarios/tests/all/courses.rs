@@ -37,7 +37,7 @@ fn rules_say_when_and_where_sections_run() {
     folder.run("book").ends(0).says("done          a.md").says("8: only shown 1\n");
     let site = folder.read("site/a.html");
     let has = |part: &str| Vec::from_iter(site.split("<h2 ").skip(1).map(|section| section.contains(part)));
-    assert_eq!(has("<picture>"), [true, false, true, true]);
+    assert_eq!(has("<picture>"), [true; 4]);
     assert_eq!(has("run.html#t="), [false, true, true, true]);
     assert_eq!(folder.read("a.md"), page(&sections));
 }

@@ -52,8 +52,9 @@ kubectl("delete deployment web --cascade=foreground");
 fn a_name_has_its_own_typeface() {
     let folder = play("style-names", SCALE);
 
-    let count_names = |subtitle| draw(&folder, &format!("subtitle = '{subtitle}'")).matches(">idle<").count();
-    assert_eq!(count_names("idle grows"), count_names("it grows") + 1);
+    // Four letters of 0.6 em, at 20 px in a subtitle and at 32 px in a title.
+    assert!(draw(&folder, "subtitle = 'idle'").contains("class=\"wt-subtitle\" textLength=\"48"));
+    assert!(!draw(&folder, "title = 'idle'").contains("textLength=\"76.8"));
 
     folder.run("chart --run run --title idle -o f.pdf").ends(0);
     assert!(String::from_utf8_lossy(&folder.bytes("f.pdf")).contains("+Cousine"));

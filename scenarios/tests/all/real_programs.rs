@@ -179,7 +179,7 @@ fn a_controller_is_replayed_when_its_event_comes() {
     replay_edited(&folder, PAGE, "sleep 5", "kubectl create namespace b; sleep 60").ends(0).says("seen=yes");
 
     folder.run("run lab/a.md --format svg").ends(0);
-    assert!(folder.read("out/a/timeline.svg").contains("python3 labeller updates 1 ConfigMap"));
+    assert!(folder.read("out/a/timeline.svg").contains("1 accepted write (configmap/"));
 }
 
 #[test]
@@ -296,15 +296,15 @@ fn the_answer_to_a_write_is_compared_if_its_digest_is_stored() {
 fn a_controller_that_exits_is_drawn_with_its_refused_writes() {
     let watch = json!({"ms": 10, "request": {"id": 1, "method": "GET", "target": "/api/v1/limitranges?watch=true"}});
     let exit = json!({"ms": 3000, "exit": 0});
-    for (steps, title, label) in [
-        (vec![watch.clone(), exit.clone()], "changes nothing", "writes nothing"),
-        (vec![watch, labelling(), exit], "refuses 1 write", "ConfigMap refused: 404"),
+    for (steps, label) in [
+        (vec![watch.clone(), exit.clone()], "writes nothing"),
+        (vec![watch, labelling(), exit], "ConfigMap refused: 404"),
     ] {
         let folder = with_steps(&["python3 -m labeller"], &steps);
         folder.run("run lab/a.md --format svg").ends(0);
 
         let chart = folder.read("out/a/timeline.svg");
-        assert!(chart.contains(title) && chart.contains(label), "{chart}");
+        assert!(chart.contains(label), "{chart}");
     }
 }
 

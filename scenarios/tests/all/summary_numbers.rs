@@ -11,8 +11,9 @@ use crate::folder::Folder;
 const SECOND: f64 = 1e9;
 
 /// The sentences that have numbers, with the name of a fact in place of each number, and all nouns in the singular.
-const SENTENCES: [&str; 19] = [
-    "fault “.*”: (still active|active for FAULT)",
+const SENTENCES: [&str; 20] = [
+    "fault “.*”: still active",
+    "fault “.*”: active for FAULT",
     "deployment/web: READY of DESIRED pod ready at the end",
     "deployment/web: short of ready pod for SHORT .FEWEST of DESIRED at the lowest.",
     "deployment/web: still short of ready pod .READY of DESIRED.",
@@ -28,7 +29,7 @@ const SENTENCES: [&str; 19] = [
     "kubectl scale .* led to lost request of traffic/web SINCE_SCALE later",
     ".* led to lost request of traffic/web FIRST_LOSS later",
     "traffic/web: LOST request lost .[a-z][^;]*",
-    "traffic/web: LOST request lost .NO_ENDPOINTS: the Service has no ready endpoint; NOT_LISTENING: the pod's[^;]*",
+    "traffic/web: LOST request lost .NO_ENDPOINTS: the proxy knows no ready endpoint; NOT_LISTENING: the pod's[^;]*",
     "traffic/web: LOST request lost .NO_ENDPOINTS: .*; ERRORS: the program answers with status 503.",
     "traffic/web: LOST request lost .RESET: reset; NOT_LISTENING: the pod's[^;]*",
 ];
@@ -60,8 +61,13 @@ fn say_time(length: u64) -> String {
     }
 }
 
+/// A subtitle has only the last part of a pod's name.
+fn is_named(record: &Value, sentence: &str) -> bool {
+    record["object"].as_str().and_then(|name| name.rsplit('-').next()).is_some_and(|end| sentence.contains(end))
+}
+
 impl Facts {
-    fn look_up(&self, name: &str) -> String {
+    fn look_up(&self, name: &str, sentence: &str) -> String {
         let Facts { account, start, .. } = self;
         let web = account.workload("deployment/web").unwrap();
         let (_, pods) = *web.pods.changes().last().unwrap();
@@ -81,7 +87,7 @@ impl Facts {
             }
             "UNREADY" => say_time(self.list_instants(|it| it["ready"] == false)[0] - start),
             "DELETED" => {
-                let deleted = self.list_instants(|it| it["ready"] == true && it["deleting"] == true).pop().unwrap();
+                let deleted = self.list_instants(|it| it["deleting"] == true && is_named(it, sentence))[0];
                 say_time(deleted - self.list_instants(|it| it["what"] == "command")[0])
             }
             "FIRST_LOSS" => say_time(self.list_instants(|it| it["step"] == "loses")[0] - start),
@@ -112,7 +118,7 @@ impl Facts {
     }
 
     /// Of the records from the action on.
-    fn list_instants(&self, is_meant: fn(&Value) -> bool) -> Vec<u64> {
+    fn list_instants(&self, is_meant: impl Fn(&Value) -> bool) -> Vec<u64> {
         let instants = self.trace.iter().filter(|record| is_meant(record)).filter_map(|record| record["t"].as_u64());
         instants.filter(|at| *at >= self.start).collect()
     }
@@ -127,7 +133,12 @@ impl Facts {
             });
             let Some(numbers) = Regex::new(&format!("^{named}$")).unwrap().captures(&singular) else { continue };
             for name in fact.find_iter(pattern) {
-                assert_eq!(numbers[name.as_str()], self.look_up(name.as_str()), "{} in {sentence:?}", name.as_str());
+                assert_eq!(
+                    numbers[name.as_str()],
+                    self.look_up(name.as_str(), sentence),
+                    "{} in {sentence:?}",
+                    name.as_str()
+                );
             }
             return fact.find_iter(pattern).count();
         }
@@ -202,6 +213,6 @@ fn the_time_between_two_other_instants_is_noticed() {
     let (facts, _) = play("wrong", 1, 2, "", r#"kubectl("scale deployment web --replicas=3"); run_for("9s");"#);
     facts.check_sentence(&format!(
         "kubectl scale led to the new pod a, which was ready {} later",
-        facts.look_up("WATCHED")
+        facts.look_up("WATCHED", "")
     ));
 }

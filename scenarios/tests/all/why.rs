@@ -235,3 +235,42 @@ fn a_workload_answers_for_the_troubles_of_its_pods() {
     ];
     insta::assert_snapshot!(ask(&run("troubles", script), &questions));
 }
+
+/// In each script, a step that is close to an effect is not needed for that effect, or not known to be.
+const BYSTANDERS: [(&str, &str); 5] = [
+    (
+        r#"during("20s", || crash("kube-controller-manager")); kubectl("scale deployment web --replicas=5");
+        kubectl(`patch deployment web -p '{"spec":{"revisionHistoryLimit":4}}'`); run_for("50s");"#,
+        "deployment/web",
+    ),
+    (
+        r#"during("10s", || crash("kubelet/worker-1")); run_for("1s"); crash("node/worker-1"); run_for("70s");"#,
+        "node/worker-1 NotReady",
+    ),
+    (
+        r#"watch_delay("kube-proxy/worker-1", "8s"); watch_delay("kube-proxy/worker-2", "8s");
+        kubectl("scale deployment web --replicas=1"); run_for("20s");"#,
+        "traffic/web",
+    ),
+    (r#"during("20s", || disk("etcd-0", "4s")); run_for("50s");"#, "kube-controller-manager"),
+    (
+        r#"kubectl("create deployment db --image=nginx:1.27"); kubectl("expose deployment db --port=80");
+        run_for("9s"); calls("service/web", "service/db"); slow_link("app=web", "app=db", "2ms"); run_for("1s");
+        partition("app=web", "app=db"); run_for("9s");"#,
+        "traffic/web-db",
+    ),
+];
+
+#[test]
+fn a_bystander_is_not_the_root() {
+    let mut answers = String::new();
+    for (place, (script, question)) in BYSTANDERS.into_iter().enumerate() {
+        let folder = Folder::new(&format!("why-bystander-{place}"));
+        folder.write("a.rhai", &format!("{SERVED}{script}"));
+        folder.run("run a.rhai --format trace,transcript").ends(0);
+        let report = folder.read("out/a/resilience.txt");
+        let (_, summary) = report.split_once("WHAT HAPPENED\n").unwrap();
+        answers += &format!("{summary}{}\n", ask(&folder, &[question]));
+    }
+    insta::assert_snapshot!(answers);
+}

@@ -269,7 +269,7 @@ fn shrink(description: &mut Description, catalogue: &Catalogue<'_>, room: f64) {
 /// The first period that the subtitle states, between events of the figure where it has them.
 fn measure_subtitle(catalogue: &Catalogue<'_>, summary: &Summary, description: &Description) -> Option<Bracket> {
     let shown = catalogue.choice.frame.shown;
-    let (start, end) = summary.choose_for_subtitle().iter().find_map(|statement| statement.find_measured())?;
+    let (start, end) = summary.choose_for_subtitle().iter().find_map(Statement::find_measured)?;
     if start < shown.0 || end - start < catalogue.choice.near || end > shown.1 {
         return None;
     }

@@ -169,8 +169,12 @@ fn single(choice: &Choice<'_>, workload: &Workload, lives: &[&Pod], is_mixed: bo
         }));
     }
 
-    let node = lives.iter().find(|pod| pod.life().1 > frame.shown.0).and_then(|pod| pod.node.clone());
-    let mut aside = node.filter(|_| facts.nodes.len() > 1 && !workload.is_system()).unwrap_or_default();
+    // A StatefulSet's pod keeps its name on another node.
+    let shown = lives.iter().filter(|pod| pod.life().1 > frame.shown.0 && pod.life().0 <= frame.shown.1);
+    let mut nodes = Vec::from_iter(shown.filter_map(|pod| pod.node.as_deref()));
+    nodes.dedup();
+    let has_aside = facts.nodes.len() > 1 && !workload.is_system() && nodes.len() <= 2;
+    let mut aside = if has_aside { nodes.join(" → ") } else { String::new() };
     if facts.zones.contains_key(&aside) {
         aside = format!("{aside}, {}", facts.name_zone(&aside));
     }

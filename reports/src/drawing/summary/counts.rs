@@ -9,7 +9,7 @@ use kernel::sort::SharedSort;
 use objects::Kind;
 
 use super::{MAX_ALIKE, Statement, causes};
-use crate::account::{Count, Reason, Restart, Traffic};
+use crate::account::{Count, LossCause, Reason, Restart, Traffic};
 use crate::drawing::facts::{Command, Facts, OUT_OF_MEMORY, Probe, State, Workload};
 use crate::drawing::{Period, rows, within, words};
 use crate::from_trace::losses;
@@ -50,13 +50,21 @@ fn count_losses(facts: &Facts, stream: &Traffic, period: Period) -> Option<State
     for (reason, batches) in &stream.lost {
         let own = batches.count(period.0..period.1);
         if own.at_most > 0 {
-            let name = reason.cause.map_or_else(|| reason.error.to_string(), |cause| cause.to_string());
+            let name = reason.cause.map_or_else(|| reason.error.to_string(), name_loss);
             let sum = reasons.entry(name).or_default();
             *sum = [*sum, own].into_iter().sum();
         }
     }
     let parts = reasons.into_iter().map(|(reason, count)| (reason, count.to_string()));
     Some(state_count(subject, format!("{} lost", words::requests(lost)), list_reasons(parts.collect())))
+}
+
+pub(super) fn name_loss(cause: LossCause) -> String {
+    match cause {
+        // The Service itself may have endpoints that the rules of a node lack.
+        LossCause::NoEndpoints => "the proxy knows no ready endpoint".to_owned(),
+        other => other.to_string(),
+    }
 }
 
 /// `out of memory`, or with several reasons `3: exit code 1; 1: out of memory`.

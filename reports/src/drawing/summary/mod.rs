@@ -44,9 +44,9 @@ impl Summary {
         let (ended, lasting): (Vec<_>, Vec<_>) = troubles.iter().partition(|trouble| trouble.stay.has_ended);
 
         let mut summary = Summary::default();
-        summary.statements.extend(counts::count_peaks(facts, period));
         summary.add_lasting(facts, &lasting);
         summary.add_longest(facts, &ended);
+        summary.statements.extend(counts::count_peaks(facts, period));
         let requests = counts::count_requests(facts, period);
         if facts.streams().iter().any(|stream| !losses::periods(stream, period).is_empty()) {
             summary.losses.extend(requests.iter().filter(|it| matches!(it, Statement::Count { .. })).cloned());
@@ -59,11 +59,14 @@ impl Summary {
 
     /// Lost requests and the first other statements, as many as fit into a line.
     /// A chart shows the script's faults as bars anyway.
-    pub fn choose_for_subtitle(&self) -> Vec<&Statement> {
+    pub fn choose_for_subtitle(&self) -> Vec<Statement> {
         let mut chosen = Vec::new();
         let mut length = 0;
         let others = self.statements.iter().filter(|it| !self.faults.contains(it) && !self.losses.contains(it));
-        for statement in self.losses.iter().chain(others) {
+        // The reasons of one stream would leave no room for the count of the next.
+        let losses =
+            self.losses.iter().map(|loss| if self.losses.len() > 1 { loss.omit_detail() } else { loss.clone() });
+        for statement in losses.chain(others.cloned()) {
             let own = shorten_pods(&statement.to_string()).chars().count() + 3;
             if chosen.is_empty() || length + own <= SUBTITLE_LENGTH {
                 chosen.push(statement);
@@ -73,7 +76,7 @@ impl Summary {
                 break;
             }
         }
-        if chosen.is_empty() { Vec::from_iter(self.statements.first()) } else { chosen }
+        if chosen.is_empty() { Vec::from_iter(self.statements.first().cloned()) } else { chosen }
     }
 
     pub fn write_subtitle(&self) -> String {
@@ -101,7 +104,9 @@ impl Summary {
     fn add_longest(&mut self, facts: &Facts, troubles: &[&Trouble<'_>]) {
         let mut seen = Vec::new();
         for trouble in troubles {
-            if !seen.contains(&trouble.layer) {
+            // The longest fault may be a harmless one.
+            let limit = if trouble.layer == Layer::Faults { MAX_ALIKE } else { 1 };
+            if seen.iter().filter(|layer| **layer == trouble.layer).count() < limit {
                 seen.push(trouble.layer);
                 self.add_trouble(facts, trouble);
             }

@@ -40,6 +40,14 @@ impl Statement {
         }
     }
 
+    pub fn omit_detail(&self) -> Statement {
+        let mut short = self.clone();
+        if let Statement::Count { detail, .. } = &mut short {
+            *detail = None;
+        }
+        short
+    }
+
     /// One deleted pod says enough about a command that has deleted several.
     pub fn repeats(&self, other: &Statement) -> bool {
         let (Statement::Cause { link: one, .. }, Statement::Cause { link: two, .. }) = (self, other) else {

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use objects::Kind;
 use protocol::client::Agent;
 
+use super::counts::name_loss;
 use super::statement::Stay;
-use crate::account::{FaultKind, Reason, RolloutState};
+use crate::account::{FaultKind, Reason, RolloutState, Traffic};
 use crate::drawing::facts::{Facts, Part, Workload};
 use crate::drawing::model::value_at;
 use crate::drawing::rows::{draw_bars, periods};
@@ -250,7 +251,10 @@ impl<'a> Reader<'a> {
             let subject = format!("traffic/{}", stream.name);
             if let Some(open) = stream.unanswered {
                 let trouble = self.add(Layer::Clients, &subject, "waiting for answers", (open.since, u64::MAX));
-                trouble.stay.detail = open.cause.map(|cause| cause.to_string());
+                trouble.stay.detail = open.cause.map(name_loss);
+            }
+            if let Some(since) = find_lasting_loss(stream, self.end) {
+                self.add(Layer::Clients, &subject, "losing every request", (since, u64::MAX));
             }
         }
         let end = self.end;
@@ -260,6 +264,16 @@ impl<'a> Reader<'a> {
     }
 }
 
+/// The first loss after the last served request, if the losses have lasted a second and reach the last second.
+fn find_lasting_loss(stream: &Traffic, end: u64) -> Option<u64> {
+    let served = stream.served.as_ref()?.all().iter().rfind(|(first, ..)| *first < end).map_or(0, |(_, last, _)| *last);
+    let lost = stream.lost.values().flat_map(|batches| batches.all());
+    let later = lost.filter(|(first, ..)| served < *first && *first < end);
+    let first = later.clone().map(|(first, ..)| *first).min()?;
+    let last = later.map(|(_, last, _)| *last).max()?;
+    (first + SECOND <= last && end <= last + SECOND).then_some(first)
+}
+
 /// `3 of 5`: the ready and the desired pods at the end, or else when the fewest were ready.
 fn count_pods(workload: &Workload, stay: &Stay) -> Option<String> {
     let (start, end) = stay.period;
@@ -267,7 +281,10 @@ fn count_pods(workload: &Workload, stay: &Stay) -> Option<String> {
         return None;
     }
     let (_, pods) = workload.account.pods.during(start..end).min_by_key(|(_, pods)| pods.available)?;
-    Some(if stay.has_ended {
+    let is_scaled = workload.account.pods.during(start..end).any(|(_, other)| other.desired != pods.desired);
+    Some(if stay.has_ended && is_scaled {
+        format!("{} ready at the lowest", pods.available)
+    } else if stay.has_ended {
         format!("{} of {} at the lowest", pods.available, pods.desired?)
     } else {
         format!("{} of {}", workload.ready_at(end - 1), value_at(&workload.wanted, end - 1))

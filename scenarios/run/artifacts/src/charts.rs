@@ -272,7 +272,7 @@ impl Charts for Drawings {
             return Ok(None);
         };
         let pictures = DefaultPictures::with_lessons(session, lessons);
-        let Some(scenes) = pictures.draw_diagram(None, rule, &[(Size::Slide, self.theme.clone())]) else {
+        let Some(scenes) = pictures.draw_diagram(None, "", rule, &[(Size::Slide, self.theme.clone())]) else {
             return Ok(None);
         };
         let drawn =

@@ -152,7 +152,11 @@ struct ResilienceFile {
 
 /// The tables count only pods and requests. The sentences below them also cover the control plane.
 fn write_resilience(report: &verdict::resilience::Resilience, summary: &[String]) -> String {
-    let tables = verdict::resilience::text(report);
+    let mut tables = verdict::resilience::text(report);
+    if report.faults.len() > 1 {
+        tables += "\nAssumed: the first sign and the first missing pod after a fault come from that fault.\n\
+                   They may come from another fault. Only \"led to\" states a recorded cause.\n";
+    }
     if summary.is_empty() { tables } else { format!("{tables}\nWHAT HAPPENED\n{}\n", summary.join("\n")) }
 }
 

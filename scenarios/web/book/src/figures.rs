@@ -13,7 +13,8 @@ use crate::sections::sections;
 pub struct Figure {
     /// Place of the section in its lesson.
     pub(crate) section: usize,
-    pub(crate) title: String,
+    /// What happened in the section.
+    pub(crate) summary: Option<String>,
     /// Alternative text.
     pub(crate) text: String,
     /// The one for all other screens is the last.
@@ -74,12 +75,15 @@ pub fn figures(
         let in_fork = section.in_fork.filter(|(number, _)| Some(*number) == cluster.fork).map(|(_, time)| time);
         let time = if cluster.fork.is_some() { in_fork } else { section.time };
         let Some(time) = time.filter(|_| !has_own).and_then(|time| cluster.cut_section(&time)) else { continue };
-        let Some(scenes) = charts.draw_section((time.start, time.end), section.picture, &looks) else { continue };
-        let mut figure = Figure { section: place, title: String::new(), text: String::new(), variants: Vec::new() };
+        let Some(scenes) = charts.draw_section((time.start, time.end), section.title, section.picture, &looks) else {
+            continue;
+        };
+        let summary = charts.summarize_section(time.start, time.end);
+        let mut figure = Figure { section: place, summary, text: String::new(), variants: Vec::new() };
         for ((ending, media, ..), scene) in VARIANTS.into_iter().zip(scenes) {
             let size = (scene.width.ceil() as u32, scene.height.ceil() as u32);
             figure.variants.push(Variant { ending, media, size, svg: canvas::svg(&scene)? });
-            (figure.title, figure.text) = (scene.title, scene.description);
+            figure.text = scene.description;
         }
         figures.push(figure);
     }

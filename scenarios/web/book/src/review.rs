@@ -126,11 +126,11 @@ fn list_remarks(lesson: &Lesson) -> Vec<String> {
     lines
 }
 
-/// The title of the chart for a command's section, which says what really happened there.
-fn find_title<'a>(lesson: &Lesson, figures: &'a [Figure], command: &Command) -> Option<&'a str> {
+/// What really happened in a command's section.
+fn find_summary<'a>(lesson: &Lesson, figures: &'a [Figure], command: &Command) -> Option<&'a str> {
     let part = lesson.parts.iter().position(|part| part.commands().any(|other| std::ptr::eq(other, command)))?;
     let section = sections(lesson).iter().position(|section| section.parts.contains(&part))?;
-    figures.iter().find(|figure| figure.section == section).map(|figure| figure.title.as_str())
+    figures.iter().find(|figure| figure.section == section)?.summary.as_deref()
 }
 
 /// The findings of a lesson as HTML; `page` is the address of its page.
@@ -141,7 +141,7 @@ pub(crate) fn html(lesson: &Lesson, figures: &[Figure], page: &str) -> String {
     let found = |finding: &Finding<'_>, level: u8| {
         let title = title(finding.label(), finding.command.line, finding.place(lesson));
         let is_about_words = finding.expected.is_some_and(|it| !it.is_output && it.verdict != Verdict::Doubtful);
-        let happened = is_about_words.then(|| find_title(lesson, figures, finding.command)).flatten().into_iter();
+        let happened = is_about_words.then(|| find_summary(lesson, figures, finding.command)).flatten().into_iter();
         let happened: String =
             happened.map(|it| format!("<p><b>What happened in this section:</b> {}.</p>\n", escaped(it))).collect();
         format!("<h{level}>{title}</h{level}>\n{happened}{}", evidence(finding))

@@ -86,7 +86,9 @@ impl Figure {
         let view = View::whole(run);
         let choice = view.choice(LETTERS);
         let catalogue = Catalogue::new(run, &choice, &Description { rows: Some(Vec::new()), ..Description::default() });
-        let description = &complete_heading(run, given)?;
+        let mut description = complete_heading(run, given)?;
+        description.title = look.heading.clone().or(description.title);
+        let description = &description;
         let mut pods: BTreeMap<&Key, Vec<_>> = BTreeMap::new();
         for workload in &facts.workloads {
             workload.pods.iter().for_each(|pod| pods.entry(&pod.key).or_default().push((workload, pod)));

@@ -25,14 +25,20 @@ impl<'a> DefaultPictures<'a> {
         DefaultPictures { source, lessons }
     }
 
+    /// What happened in a section, in one line.
+    pub fn summarize_section(&self, from: u64, to: u64) -> Option<String> {
+        self.lessons.section_finding(from, to).filter(|summary| !summary.is_empty())
+    }
+
     /// The picture of a section in each of some sizes and themes; `None` if it gets none.
     pub fn draw_section(
         &self,
         (from, to): (u64, u64),
+        heading: &str,
         rule: PictureRule,
         looks: &[(Size, Theme)],
     ) -> Option<Vec<Scene>> {
-        let diagram = self.draw_diagram(Some((from, to)), rule, looks);
+        let diagram = self.draw_diagram(Some((from, to)), heading, rule, looks);
         let wants_timeline = match rule {
             PictureRule::Auto => diagram.is_none() && !self.lessons.is_routine(from, to),
             rule => rule == PictureRule::Timeline,
@@ -40,7 +46,11 @@ impl<'a> DefaultPictures<'a> {
         if !wants_timeline {
             return diagram;
         }
-        looks.iter().map(|(size, theme)| self.lessons.section_scene(from, to, &Look::of(*size), theme)).collect()
+        let mut scenes = Vec::new();
+        for (size, theme) in looks {
+            scenes.push(self.lessons.section_scene(from, to, &Look::of_section(*size, heading), theme)?);
+        }
+        Some(scenes)
     }
 
     /// The same for a picture without a time axis, of a section or of the whole run. A diagram that has nothing to
@@ -48,6 +58,7 @@ impl<'a> DefaultPictures<'a> {
     pub fn draw_diagram(
         &self,
         section: Option<(u64, u64)>,
+        heading: &str,
         rule: PictureRule,
         looks: &[(Size, Theme)],
     ) -> Option<Vec<Scene>> {
@@ -62,7 +73,8 @@ impl<'a> DefaultPictures<'a> {
 
         let mut scenes = Vec::new();
         for (size, theme) in looks {
-            let scene = Figure::of_diagram(&run, &excerpt, &description, (&Look::of(*size), false), theme).ok()?.scene;
+            let look = Look::of_section(*size, heading);
+            let scene = Figure::of_diagram(&run, &excerpt, &description, (&look, false), theme).ok()?.scene;
             if rule == PictureRule::Auto && scene.height > size.height() {
                 return None;
             }

@@ -93,11 +93,9 @@ impl Deck {
         let prose = flow::paragraphs(lesson);
         let looks = [(Size::Slide, theme.clone())];
         for section in sections(lesson) {
-            let chart = section
-                .time
-                .as_ref()
-                .zip(charts)
-                .and_then(|(time, it)| it.draw_section((time.start, time.end), section.picture, &looks)?.pop());
+            let chart = section.time.as_ref().zip(charts).and_then(|(time, it)| {
+                it.draw_section((time.start, time.end), section.title, section.picture, &looks)?.pop()
+            });
             deck.add_section(&section, &lesson.parts[section.parts.clone()], &prose[section.parts.clone()], chart);
         }
         let stopped = Vec::from_iter(lesson.error.as_deref());
