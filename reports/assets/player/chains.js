@@ -11,6 +11,12 @@
  */
 
 /**
+ * @typedef {object} ChartChains
+ * @property {Chain[]} chains
+ * @property {number} omitted
+ */
+
+/**
  * The place of the chain that an arrow key leads to. Up and down lead to the nearest bar of the next row.
  * @param {Chain[]} chains Row by row, from left to right.
  * @param {number} place
@@ -49,7 +55,7 @@ function makeSpot(chain) {
 class ChainView {
   /**
    * @param {HTMLElement} figure
-   * @param {{chains: Chain[], omitted: number}} content
+   * @param {ChartChains} content
    */
   constructor(figure, { chains, omitted }) {
     this.chains = chains;

@@ -29,8 +29,8 @@ const SENTENCES: [&str; 20] = [
     "kubectl scale .* led to lost request of traffic/web SINCE_SCALE later",
     ".* led to lost request of traffic/web FIRST_LOSS later",
     "traffic/web: LOST request lost .[a-z][^;]*",
-    "traffic/web: LOST request lost .NO_ENDPOINTS: the proxy knows no ready endpoint; NOT_LISTENING: the pod's[^;]*",
-    "traffic/web: LOST request lost .NO_ENDPOINTS: .*; ERRORS: the program answers with status 503.",
+    "traffic/web: LOST request lost .NOT_LISTENING: the pod's[^;]*; NO_ENDPOINTS: the proxy[^;]*",
+    "traffic/web: LOST request lost .NOT_LISTENING: .*; ERRORS: the program answers with status 503; NO_ENDPOINTS: .*",
     "traffic/web: LOST request lost .RESET: reset; NOT_LISTENING: the pod's[^;]*",
 ];
 
@@ -96,7 +96,12 @@ impl Facts {
                 say_time(lost - self.list_instants(|it| it["what"] == "command")[0])
             }
             "WATCHED" => say_time(account.end - start),
-            "SHORT" => say_time(web.time_below_desired(*start..account.end).unwrap()),
+            "SHORT" => {
+                let mut turns = Vec::from_iter(web.pods.changes().iter().map(|(at, pods)| (*at, pods.is_short())));
+                turns.dedup_by_key(|turn| turn.1);
+                let shortages = turns.windows(2).filter(|pair| pair[0].1 && pair[0].0 >= *start);
+                say_time(shortages.map(|pair| pair[1].0 - pair[0].0).max().unwrap())
+            }
             "FAULT" => say_time(account.faults[0].ended.unwrap() - account.faults[0].began),
             "NOTICED" => {
                 let mut states = account.nodes["worker-1"].state.changes().iter();

@@ -74,8 +74,8 @@ impl World {
                 let reply = self.causes.leases.failures.get(&leader).and_then(|failure| failure.reply);
                 Explanation { behind: found.behind.or(reply), ..found }
             }
-            (Awaited::LeaderLease, _) => self.explain_end_of_holder(key).unwrap_or_default(),
-            (Awaited::NodeHeartbeat, _) => self.explain_silence_of_node(key).unwrap_or_default(),
+            (Awaited::LeaderLease, _) => self.explain_end_of_holder(key),
+            (Awaited::NodeHeartbeat, _) => self.explain_silence_of_node(key),
             _ => Explanation::default(),
         }
     }
@@ -92,18 +92,20 @@ impl World {
         self.find_slowdown(&path)
     }
 
-    fn explain_end_of_holder(&self, lease: &Key) -> Option<Explanation> {
-        let (holder, written) = *self.causes.leases.holders.get(lease)?;
-        Some(match self.causes.ends.get(&holder) {
+    fn explain_end_of_holder(&self, lease: &Key) -> Explanation {
+        let Some(&(holder, written)) = self.causes.leases.holders.get(lease) else { return Explanation::default() };
+        match self.causes.ends.get(&holder) {
             Some(end) if *end > written => Explanation::caused_by(Some(*end)),
             _ => self.explain_failure_to_renew(holder),
-        })
+        }
     }
 
-    fn explain_silence_of_node(&self, node: &Key) -> Option<Explanation> {
-        let number = self.setup.nodes.iter().position(|spec| spec.name == node.name)?;
+    fn explain_silence_of_node(&self, node: &Key) -> Explanation {
+        let Some(number) = self.setup.nodes.iter().position(|spec| spec.name == node.name) else {
+            return Explanation::default();
+        };
         let found = self.explain_failure_to_renew(Process::Kubelet(number as u32));
-        Some(Explanation::of_timeout(found.cause, found.behind.or_else(|| self.find_fault_of_node_watch())))
+        Explanation::of_timeout(found.cause, found.behind.or_else(|| self.find_fault_of_node_watch()))
     }
 
     /// What delays the heartbeats on their way from the API server to the node controller.

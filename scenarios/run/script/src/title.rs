@@ -36,7 +36,7 @@ fn read_comment(text: &str) -> Option<String> {
     let mut lines = lines.skip_while(|line| !line.contains(char::is_alphanumeric));
     let mut paragraph = lines.next()?.to_owned();
     for line in lines {
-        if paragraph.ends_with(['.', '?', '!']) || !line.starts_with(char::is_lowercase) {
+        if paragraph.ends_with(['.', '?', '!']) || !line.trim_start_matches('`').starts_with(char::is_lowercase) {
             break;
         }
         paragraph.extend([" ", line]);

@@ -17,7 +17,7 @@ pub struct Figure {
     pub(crate) summary: Option<String>,
     /// Alternative text.
     pub(crate) text: String,
-    /// The one for all other screens is the last.
+    /// The one for all other screens is the last. Empty if the section gets no picture.
     pub(crate) variants: Vec<Variant>,
 }
 
@@ -75,12 +75,10 @@ pub fn figures(
         let in_fork = section.in_fork.filter(|(number, _)| Some(*number) == cluster.fork).map(|(_, time)| time);
         let time = if cluster.fork.is_some() { in_fork } else { section.time };
         let Some(time) = time.filter(|_| !has_own).and_then(|time| cluster.cut_section(&time)) else { continue };
-        let Some(scenes) = charts.draw_section((time.start, time.end), section.title, section.picture, &looks) else {
-            continue;
-        };
+        let scenes = charts.draw_section((time.start, time.end), section.title, section.picture, &looks);
         let summary = charts.summarize_section(time.start, time.end);
         let mut figure = Figure { section: place, summary, text: String::new(), variants: Vec::new() };
-        for ((ending, media, ..), scene) in VARIANTS.into_iter().zip(scenes) {
+        for ((ending, media, ..), scene) in VARIANTS.into_iter().zip(scenes.into_iter().flatten()) {
             let size = (scene.width.ceil() as u32, scene.height.ceil() as u32);
             figure.variants.push(Variant { ending, media, size, svg: canvas::svg(&scene)? });
             figure.text = scene.description;

@@ -208,7 +208,8 @@ impl Chapter {
     /// The parts of the lesson, with each section's chart behind its last terminal.
     fn pieces(&self, name: &str, pictures: &BTreeMap<String, String>) -> Vec<Piece<'_>> {
         let mut pieces = Vec::new();
-        let figures: BTreeMap<usize, &Figure> = self.figures.iter().map(|figure| (figure.section, figure)).collect();
+        let drawn = self.figures.iter().filter(|figure| !figure.variants.is_empty());
+        let figures: BTreeMap<usize, &Figure> = drawn.map(|figure| (figure.section, figure)).collect();
         for (number, section) in sections(&self.lesson).into_iter().enumerate() {
             let mut place = None;
             for part in &self.lesson.parts[section.parts] {

@@ -10,6 +10,7 @@ use references::{Edge, Field, Gap, Manifest, ObjectId, ObjectName, Relation};
 
 use super::graph::{is_of_add_on, to_key};
 use super::is_built_in;
+use crate::account::Reason;
 use crate::drawing::facts::{Command, Facts, State};
 use crate::drawing::figure::{Description, Diagram, Note};
 use crate::drawing::frame::Frame;
@@ -137,6 +138,15 @@ fn has_process(facts: &Facts, period: Period) -> bool {
     for (_, workload) in facts.own_workloads() {
         instants.extend(workload.account.restarts.values().chain(workload.account.failed_evictions.values()).flatten());
         instants.extend(workload.account.rescales.iter().map(|rescale| rescale.0));
+        for (reason, waits) in &workload.account.waits {
+            // A picture of the end would not show that a pod has waited for a node.
+            if matches!(reason, Reason::Unschedulable { .. } | Reason::NoRoom { .. }) {
+                let is_resolved = workload.ready_at(period.1 - 1) > 0;
+                instants.extend(
+                    waits.iter().filter(|wait| is_resolved && wait.from >= period.0).filter_map(|wait| wait.to),
+                );
+            }
+        }
         for pod in &workload.pods {
             let failed = pod.states.iter().filter(|(_, state)| *state == State::Failed);
             instants.extend(failed.map(|(own, _)| own.0).chain(pod.incidents.pull_failed.map(|own| own.0)));
