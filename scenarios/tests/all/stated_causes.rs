@@ -54,6 +54,7 @@ struct Played {
     causes: Vec<Cause>,
     /// Each record as its time and the words that an effect would have.
     effects: Vec<(f64, String)>,
+    lost_requests: u64,
 }
 
 fn play(seed: u64, steps: &[Step]) -> Played {
@@ -85,7 +86,9 @@ fn play(seed: u64, steps: &[Step]) -> Played {
         let parts = CAUSE.captures(line).unwrap_or_else(|| panic!("{line}"));
         causes.push(Cause { origin: parts[1].into(), effect: parts[2].into(), seconds: parts[3].parse().unwrap() });
     }
-    Played { causes, effects: list_effects(&session) }
+    let account = session.account();
+    let lost_requests = account.traffic.iter().map(|stream| stream.lost_in(account.whole()).unwrap().at_most).sum();
+    Played { causes, effects: list_effects(&session), lost_requests }
 }
 
 /// Reads the trace without the code under test.
@@ -121,6 +124,12 @@ impl Played {
         self.effects.iter().any(|(at, words)| (at - cause.seconds).abs() < 0.01 && cause.effect.starts_with(words))
     }
 
+    /// A burst that loses less than half as many requests is not the same, even if its first request is.
+    fn repeats_effect(&self, cause: &Cause, original: &Played) -> bool {
+        let is_smaller = cause.effect.starts_with("lost requests") && self.lost_requests * 2 < original.lost_requests;
+        self.has_effect(cause) && !is_smaller
+    }
+
     /// Who is blamed for an effect at about that time. One more request shifts latencies, and the names of pods.
     fn list_blamed(&self, cause: &Cause) -> BTreeSet<&str> {
         let sort = |cause: &Cause| GENERATED.replace_all(&cause.effect, "$1").into_owned();
@@ -146,8 +155,16 @@ fn judge(seeds: RangeInclusive<u64>) -> usize {
         for cause in &disturbed.causes {
             let before = whole.list_blamed(cause);
             compared += usize::from(!before.is_empty());
-            let is_action = chosen.iter().any(|(_, name)| cause.origin.starts_with(name));
-            if !is_action || !before.is_empty() && !before.contains(cause.origin.as_str()) {
+            let Some(place) = chosen.iter().position(|(_, name)| cause.origin.starts_with(name)) else {
+                report(format!("{extra:?} is blamed: {cause:?}"));
+                continue;
+            };
+            if before.is_empty() || before.contains(cause.origin.as_str()) {
+                continue;
+            }
+            // One more request can send a pod to another node, where another action really hits the pod.
+            if play(seed, &[&steps[..place], &steps[place + 1..], &[extra]].concat()).repeats_effect(cause, &disturbed)
+            {
                 report(format!("with {extra:?}: {cause:?}, but before {before:?}"));
             }
         }
@@ -157,7 +174,7 @@ fn judge(seeds: RangeInclusive<u64>) -> usize {
             for cause in whole.causes.iter().filter(|cause| cause.origin.starts_with(name)) {
                 assert!(whole.has_effect(cause), "seed {seed}: the trace lacks {cause:?}");
                 checked += 1;
-                if without.has_effect(cause) {
+                if without.repeats_effect(cause, &whole) {
                     report(format!("{cause:?} also happens without its origin"));
                 }
             }

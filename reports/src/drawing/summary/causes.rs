@@ -97,7 +97,16 @@ fn can_blame_command(facts: &Facts, command: &Command, effect: &Effect) -> bool 
         }
         _ => false,
     };
-    is_its_work && facts.changes_more_than_metadata(command)
+    is_its_work && facts.changes_more_than_metadata(command) && !interrupts_rollout(facts, command)
+}
+
+/// After such a command, each reconcile carries out the earlier rollout too.
+fn interrupts_rollout(facts: &Facts, command: &Command) -> bool {
+    let edits = command.writes.iter().filter(|write| !write.creates && !write.deletes);
+    let edited = BTreeSet::from_iter(edits.map(|write| (write.kind, &write.key)));
+    let workloads = facts.workloads.iter().filter(|workload| edited.contains(&(workload.kind, &workload.key)));
+    let mut earlier = workloads.filter_map(|it| it.rollouts().take_while(|rollout| rollout.0 <= command.start).last());
+    earlier.any(|rollout| rollout.1 > command.start)
 }
 
 /// `kubectl scale deployment/web`. The whole line may have the value of a Secret.
