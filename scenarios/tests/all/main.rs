@@ -16,9 +16,10 @@ mod client_options;
 mod clusters;
 mod command_line;
 mod component_settings;
+#[cfg(unix)]
+mod conditions;
 mod container_life;
 mod controller_errors;
-#[cfg(unix)]
 mod converging;
 mod copies;
 mod courses;
@@ -86,6 +87,7 @@ mod saved_clusters;
 mod saved_sources;
 mod scales;
 mod script_functions;
+mod script_hints;
 mod serve;
 mod shell;
 mod short_cuts;

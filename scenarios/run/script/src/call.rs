@@ -9,6 +9,9 @@ use simulation::target::Target;
 
 use crate::closures::wrong_parameters;
 use crate::errors::{Fallible, Place, Problem, readable_type};
+use crate::evidence::missing::is_missing_value;
+use crate::fields::types::Type;
+use crate::host::observations::Observation;
 use crate::host::{Shared, borrow};
 use crate::object::Object;
 
@@ -162,7 +165,29 @@ impl<'a> Call<'a> {
 
 /// Evaluates a condition, and keeps the tag of its value.
 pub(super) fn answer(call: &Call<'_>, closure: &FnPtr) -> Fallible<Dynamic> {
-    let answer = closure.call_within_context::<Dynamic>(call.context, ())?;
+    require_truth_value(call, closure.call_within_context::<Dynamic>(call.context, ())?)
+}
+
+/// Evaluates a condition that is to become true. While a value that it reads does not exist, the answer is `()`.
+pub(super) fn answer_so_far(call: &Call<'_>, closure: &FnPtr) -> Fallible<(Dynamic, Observation)> {
+    borrow(call.host).has_error_elsewhere = false;
+    let value = match closure.call_within_context::<Dynamic>(call.context, ()) {
+        Err(error) if is_missing_value(&error) => {
+            // An error of a scheduled closure or of a guard only passes through the condition.
+            return if borrow(call.host).has_error_elsewhere {
+                Err(error)
+            } else {
+                Ok((Dynamic::UNIT, Observation::Missing(error)))
+            };
+        }
+        Ok(value) if value.is_unit() && Type::of(&value) != Type::ANY => return Ok((value, Observation::NoResult)),
+        result => require_truth_value(call, result?.flatten())?,
+    };
+    let observation = borrow(call.host).observe(&value);
+    Ok((value, observation))
+}
+
+fn require_truth_value(call: &Call<'_>, answer: Dynamic) -> Fallible<Dynamic> {
     let kind = readable_type(answer.type_name());
     if answer.is_bool() {
         return Ok(answer);

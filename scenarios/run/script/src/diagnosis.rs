@@ -4,7 +4,7 @@ use rhai::{EvalAltResult, LexError, ParseErrorType};
 use simulation::hints::did_you_mean;
 
 use crate::errors::{Place, Problem, Report, Sources, readable_type};
-use crate::names::{Names, unknown_function};
+use crate::names::{Names, suggest_kubectl, unknown_function};
 
 /// Converts an error of Rhai to a report.
 pub(super) fn explain(error: &EvalAltResult, main: &str, sources: &Sources, names: &Names) -> Report {
@@ -92,14 +92,15 @@ fn problem_of(error: &EvalAltResult, names: &Names) -> Problem {
                 .hint("copy the variable before the call: let copy = …;")
         }
         E::ErrorModuleNotFound(name, _) => Problem::new(format!("there is no module `{name}`")),
-        E::ErrorArrayBounds(0, index, _) => Problem::new(format!("there is no element {index}: the array is empty")),
+        E::ErrorArrayBounds(0, index, _) => Problem::new(format!("there is no element {index}: the array is empty"))
+            .hint("write .get(0) in place of [0] to get () instead, and ?. for each further step"),
         E::ErrorArrayBounds(length, index, _) => {
             Problem::new(format!("there is no element {index}: the array has {length}"))
                 .hint("the first element has the index 0")
         }
         E::ErrorIndexingType(types, _) if types.starts_with("()") => {
             Problem::new("cannot take an element: the value before `[` does not exist (yet)")
-                .hint("a missing value is (); write ?[0] to get () instead, and ?. or ?[ for each further step")
+                .hint("a missing value is (); write ?.get(0) in place of [0], and ?. for each further step")
         }
         E::ErrorIndexingType(types, _) => {
             let owner = readable_type(types.split(" [").next().unwrap_or(types));
@@ -196,7 +197,8 @@ fn unknown_call(signature: &str, names: &Names) -> Problem {
     }
     if names.is_function(name) {
         let given = if arguments.is_empty() { "nothing".to_string() } else { arguments.join(", ") };
-        return Problem::new(format!("there is no `{name}` for {given}"));
+        let hint = if given == "string" { suggest_kubectl(name) } else { None };
+        return Problem { message: format!("there is no `{name}` for {given}"), hint };
     }
     unknown_function(name, names)
 }

@@ -8,7 +8,7 @@ use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 use wavetank_engine::FaultId;
 
-use crate::call::{Call, answer};
+use crate::call::Call;
 use crate::chaos::ChaosFault;
 use crate::errors::{Fallible, Problem};
 pub(super) use crate::host::expectations::Test;
@@ -144,10 +144,11 @@ fn one_instant(call: &Call<'_>, limit: Nanos, test: Test) -> Fallible<(bool, Nan
 
 /// Carries out the plans that are due, and tests the expectations before and after; returns whether there were plans.
 fn act_and_check(call: &Call<'_>) -> Fallible<bool> {
-    standing::check(call, false)?;
-    let ran = run_due(call)?;
+    let note_error = |_: &_| borrow(call.host).has_error_elsewhere = true;
+    standing::check(call, false).inspect_err(note_error)?;
+    let ran = run_due(call).inspect_err(note_error)?;
     if ran {
-        standing::check(call, true)?;
+        standing::check(call, true).inspect_err(note_error)?;
     }
     Ok(ran)
 }
@@ -253,9 +254,4 @@ pub(super) fn poll(call: &Call<'_>, process: ProcessId) -> Fallible<Option<Exit>
 /// When a closure's condition is to be tested.
 pub(super) fn test_of(call: &Call<'_>, closure: &FnPtr) -> Test {
     if text::only_reads(call.context, call.host, closure) { Test::OnRead } else { Test::OnChange }
-}
-
-/// Evaluates a condition.
-pub(super) fn ask(call: &Call<'_>, closure: &FnPtr) -> Fallible<bool> {
-    Ok(answer(call, closure)?.as_bool().unwrap_or_default())
 }

@@ -27,17 +27,26 @@ pub(super) struct Imports {
     loaded: Mutex<BTreeMap<String, SharedModule<Module>>>,
     /// Modules that are being read, outermost first.
     open: Mutex<Vec<String>>,
-    rewrite: fn(&AST) -> Cow<'_, AST>,
+    rewrite: Rewrite,
 }
+
+/// Gets a module and its text.
+type Rewrite = for<'a> fn(&'a AST, &str) -> Cow<'a, AST>;
 
 impl Imports {
     /// Modules below `folder`; their texts are put into `texts` for error reports.
     pub(super) fn new(folder: Folder, texts: Texts) -> Self {
-        Imports { folder, texts, loaded: Mutex::default(), open: Mutex::default(), rewrite: |ast| Cow::Borrowed(ast) }
+        Imports {
+            folder,
+            texts,
+            loaded: Mutex::default(),
+            open: Mutex::default(),
+            rewrite: |ast, _| Cow::Borrowed(ast),
+        }
     }
 
     /// Passes each module through a function before it runs.
-    pub(super) fn rewritten_by(self, rewrite: fn(&AST) -> Cow<'_, AST>) -> Self {
+    pub(super) fn rewritten_by(self, rewrite: Rewrite) -> Self {
         Imports { rewrite, ..self }
     }
 
@@ -109,7 +118,7 @@ impl ModuleResolver for Imports {
         let mut ast = engine.compile(&text).map_err(|error| in_module(error.into()))?;
         ast.set_source(&name);
         lock(&self.open).push(name.clone());
-        let module = Module::eval_ast_as_new(Scope::new(), &(self.rewrite)(&ast), engine);
+        let module = Module::eval_ast_as_new(Scope::new(), &(self.rewrite)(&ast, &text), engine);
         lock(&self.open).pop();
         let mut module = module.map_err(in_module)?;
         module.set_id(&name);

@@ -11,6 +11,7 @@
 //! * `plans` – what a script has planned for the time after its end, in a cluster that is served.
 //! * [`functions`] – what a script may call, a file per subject; the reference is written from the same tables.
 //! * `drive` – advances virtual time while a script waits; `standing` – tests expectations meanwhile.
+//! * `polling` – waits for a closure, of whose attempts only the last counts.
 //! * `call` – a call in progress, with its arguments.
 //! * `host` – the state of a run.
 //! * Parts of that state:
@@ -18,6 +19,7 @@
 //!   * `fields` – the schemas through which a script reads objects.
 //!   * `reading` – cheap reads of objects, and the detection of conditions that check nothing.
 //!   * [`page`] – a Markdown page; `chaos` – random faults.
+//!   * `evidence` – the values that have decided a condition.
 //!   * `effects` – what the script has asked for in vain.
 //!   * [`notices`] – the simulator's own remarks; `typed`, `measured` – the commands and figures of a run.
 //! * `options`, `settings`, [`limits`] with `strings`, [`interrupt`] – how to run a script, and when to stop it.
@@ -37,6 +39,7 @@ mod diagnosis;
 mod drive;
 mod effects;
 pub mod errors;
+mod evidence;
 mod fields;
 mod forms;
 pub mod functions;
@@ -54,6 +57,7 @@ pub mod outline;
 pub mod page;
 mod parsed;
 mod plans;
+mod polling;
 pub mod project;
 mod reading;
 pub mod recorded;

@@ -255,11 +255,18 @@ impl Names {
     }
 }
 
+pub(super) fn suggest_kubectl(name: &str) -> Option<String> {
+    KUBECTL_VERBS.contains(&name).then(|| format!("`{name}` is a kubectl command: kubectl(\"{name} …\")"))
+}
+
 /// The problem of an unknown function.
 pub(super) fn unknown_function(name: &str, names: &Names) -> Problem {
     let problem = Problem::new(format!("unknown function `{name}`"));
-    if KUBECTL_VERBS.contains(&name) {
-        return problem.hint(format!("`{name}` is a kubectl command: kubectl(\"{name} …\")"));
+    if let Some(hint) = suggest_kubectl(name) {
+        return problem.hint(hint);
+    }
+    if name.starts_with("assert") {
+        return problem.hint("write expect(condition, \"message\"), or expect_eq(found, expected)");
     }
     if name == "sleep" {
         return problem.hint("`run_for` lets virtual time pass: run_for(\"5s\")");

@@ -1,5 +1,6 @@
 //! What a script did, in order and with instants: a snapshot divides it into steps.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use simulation::session::Nanos;
@@ -15,6 +16,16 @@ pub struct Outline {
     pub inputs: Vec<PathBuf>,
     /// What it has asked for in vain. The run's warnings have the same as text.
     pub no_effect: Vec<NoEffect>,
+    /// The commands that the condition of a wait has run, by their indexes in the run's commands.
+    pub attempts: BTreeMap<usize, Attempted>,
+}
+
+/// The attempt of a wait in which a command has run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Attempted {
+    Earlier,
+    Last,
 }
 
 #[derive(Clone, Debug)]

@@ -6,6 +6,7 @@ use diagnostics::{Diagnostic, Hint};
 use rhai::{AST, Engine, ParseError};
 
 use crate::errors::{Problem, Report, Sources};
+use crate::fields::rewrite::Rewriter;
 use crate::names::{Names, Vocabulary};
 use crate::script::Script;
 use crate::settings;
@@ -13,6 +14,7 @@ use crate::settings;
 #[derive(Clone, Debug)]
 pub struct Parsed {
     pub(super) ast: Arc<AST>,
+    pub(super) rewriter: Rewriter,
     pub(super) names: Arc<Names>,
     /// Calls of unknown functions.
     pub(super) misspelt: Arc<[Report]>,
@@ -30,7 +32,7 @@ impl Parsed {
         ast.set_source(&script.name);
         let names = Names::of(&ast, vocabulary);
         let misspelt = names.misspelt(&script.name, sources).into();
-        Ok(Parsed { ast: Arc::new(ast), names: Arc::new(names), misspelt })
+        Ok(Parsed { ast: Arc::new(ast), rewriter: Rewriter::of(source), names: Arc::new(names), misspelt })
     }
 
     /// Whether the script reads a setting of this name, as far as its text shows.

@@ -17,7 +17,7 @@ use wavetank_reports::series;
 use crate::closures::Program;
 use crate::diagnosis::explain;
 use crate::errors::{Place, Problem, Report, Sources};
-use crate::fields::rewrite::add_hooks;
+use crate::fields::rewrite::Rewriter;
 use crate::functions::{self, VOCABULARY};
 use crate::host::{Chart, Checks, Host, Shared, borrow};
 use crate::imports::{self, Imports};
@@ -162,6 +162,7 @@ fn crashed(host: &Shared, script: &Script, sources: &Sources, crash: Crash) -> R
     };
     report.trail.extend(crash.moment.map(|moment| moment.to_string()));
     // The transcript may be full, or the watcher may be what panics.
+    let _ = panics::contain(|| host.abandon_attempts());
     let _ = panics::contain(|| host.say(Kind::Failed, &format!("✗ the run stopped: {crash}   {}", report.place)));
     report
 }
@@ -178,9 +179,9 @@ fn run_on(
     let globals = Globals::default();
     borrow(&host).goes_on = kept.is_some();
     let (names, reports) = match prepare(&mut engine, &host, files, script, &options, &texts) {
-        Ok(Parsed { ast, names, .. }) => {
+        Ok(Parsed { ast, names, rewriter, .. }) => {
             let ast = if kept.is_some() { globals.saved_by(&ast, &mut engine).into() } else { ast };
-            let report = execute(&engine, &ast, script, &names, &texts, &host);
+            let report = execute(&engine, &rewriter.add_hooks(&ast), script, &names, &texts, &host);
             (names, Vec::from_iter(report))
         }
         Err(failed) => failed,
@@ -276,7 +277,7 @@ fn execute(
     texts: &imports::Texts,
     host: &Shared,
 ) -> Option<Report> {
-    let error = match engine.run_ast_with_scope(&mut Scope::new(), &add_hooks(ast)) {
+    let error = match engine.run_ast_with_scope(&mut Scope::new(), ast) {
         Ok(()) => return None,
         Err(error) if matches!(*error, EvalAltResult::Exit(..)) => return None,
         Err(_) if interrupted(host) => return None,
@@ -326,7 +327,8 @@ pub(crate) fn engine(host: &Shared, script: &Script, options: &Options, texts: i
     engine.register_global_module(StandardPackage::new().as_shared_module());
     engine.set_optimization_level(OptimizationLevel::None);
     engine.set_strict_variables(true);
-    engine.set_module_resolver(Imports::new(borrow(host).files.folder(&script.folder), texts).rewritten_by(add_hooks));
+    let imports = Imports::new(borrow(host).files.folder(&script.folder), texts);
+    engine.set_module_resolver(imports.rewritten_by(|ast, text| Rewriter::of(text).add_hooks(ast)));
     options.limits.install(&mut engine);
     count_operations(&mut engine, options.limits.operations, options.interrupt.clone());
     functions::register(&mut engine, host, &script.name);

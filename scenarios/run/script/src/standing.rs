@@ -12,7 +12,7 @@ use simulation::transcript::Kind;
 use wavetank_engine::etcd::EtcdNote;
 use wavetank_engine::trace::{What, jsonl};
 
-use crate::call::{Call, Function, answer};
+use crate::call::{Call, Function, answer, answer_so_far};
 use crate::errors::{Fallible, Place, Problem};
 use crate::host::expectations::{Sort, Standing, Test};
 use crate::host::{FailedCheck, Host, Shared, borrow};
@@ -80,7 +80,7 @@ pub(super) fn check(call: &Call<'_>, acted: bool) -> Fallible<()> {
     }
     undecided.append(&mut standing.undecided);
     standing.undecided = undecided;
-    failure.map_or(Ok(()), Err)
+    failure.map_or_else(|| host.stop_if_failed(), Err)
 }
 
 /// Decides the expectations about a cluster that has been deleted.
@@ -93,7 +93,7 @@ fn conclude_at_deletion(host: &mut Host) -> Fallible<()> {
         }
         let (held, remark) = match standing.sort {
             Sort::Always | Sort::Never => standing.conclusion(deleted),
-            Sort::Eventually | Sort::Within(_) => (false, " (not before the cluster was deleted)".to_owned()),
+            Sort::Eventually | Sort::Within(_) => (false, "not before the cluster was deleted".to_owned()),
         };
         host.decide(&standing, held, &remark)?;
     }
@@ -124,14 +124,14 @@ fn test(call: &Call<'_>, standing: &mut Standing) -> Fallible<bool> {
         Sort::Never => holds && checked,
         Sort::Eventually | Sort::Within(_) if holds && checked => {
             let took = duration::text((now - standing.since) / 1_000_000 * 1_000_000);
-            host.decide(standing, true, &format!(" (after {took})"))?;
+            host.decide(standing, true, &format!("after {took}"))?;
             return Ok(true);
         }
         Sort::Eventually => false,
         Sort::Within(length) => {
             if now >= standing.deadline() {
                 let reason = standing.reason();
-                host.decide(standing, false, &format!(" (not within {}{reason})", duration::text(length)))?;
+                host.decide(standing, false, &format!("not within {}{reason}", duration::text(length)))?;
                 return Ok(true);
             }
             false
@@ -141,9 +141,9 @@ fn test(call: &Call<'_>, standing: &mut Standing) -> Fallible<bool> {
         let cause =
             host.session.as_ref().zip(standing.watch.as_ref()).and_then(|(session, watch)| cause(session, watch));
         let remark = match (cause, now == standing.since) {
-            (_, true) => " (broken from the beginning)".to_owned(),
-            (Some(cause), _) => format!(" (broken when {cause})"),
-            (None, _) => " (broken)".to_owned(),
+            (_, true) => "broken from the beginning".to_owned(),
+            (Some(cause), _) => format!("broken when {cause}"),
+            (None, _) => "broken".to_owned(),
         };
         host.decide(standing, false, &remark)?;
     }
@@ -156,22 +156,31 @@ fn test(call: &Call<'_>, standing: &mut Standing) -> Fallible<bool> {
 }
 
 /// The value of a condition, and the empty list that it depends on, if there is one.
-fn value(call: &Call<'_>, standing: &Standing) -> Fallible<(bool, Option<ListName>)> {
+fn value(call: &Call<'_>, standing: &mut Standing) -> Fallible<(bool, Option<ListName>)> {
     let answers = {
         let mut host = borrow(call.host);
         host.standing.testing = Some(standing.sort.function());
         host.reading.start_reading();
         host.reading.vacuous.set_aside()
     };
-    let found = (|| {
-        let value = answer(call, &standing.condition)?;
-        let empty = empty_list(call, &standing.condition, standing.test, standing.text.as_deref(), &value);
-        Ok((value.as_bool().unwrap_or_default(), empty))
-    })();
+    let found = evaluate(call, standing);
     let mut host = borrow(call.host);
     host.standing.testing = None;
     host.reading.vacuous.take_up(answers);
     found
+}
+
+fn evaluate(call: &Call<'_>, standing: &mut Standing) -> Fallible<(bool, Option<ListName>)> {
+    let value;
+    if matches!(standing.sort, Sort::Always | Sort::Never) {
+        // A guard must not hold because a value is missing.
+        value = answer(call, &standing.condition)?;
+        standing.observation = borrow(call.host).observe(&value);
+    } else {
+        (value, standing.observation) = answer_so_far(call, &standing.condition)?;
+    }
+    let Ok(holds) = value.as_bool() else { return Ok((false, None)) };
+    Ok((holds, empty_list(call, &standing.condition, standing.test, standing.text.as_deref(), &value)))
 }
 
 /// The empty list on which the value of a condition that was just evaluated depends, if there is one.
@@ -238,13 +247,13 @@ impl Standing {
         let passed = now.saturating_sub(self.since);
         let time = duration::text(passed / 1_000_000 * 1_000_000);
         match self.sort {
-            Sort::Always | Sort::Never if self.checked => (true, format!(" (for {time})")),
-            Sort::Always | Sort::Never => (false, format!(" (for {time}{})", self.reason())),
-            Sort::Eventually => (false, format!(" (not in the {time} until the script ended{})", self.reason())),
+            Sort::Always | Sort::Never if self.checked => (true, format!("for {time}")),
+            Sort::Always | Sort::Never => (false, format!("for {time}{}", self.reason())),
+            Sort::Eventually => (false, format!("not in the {time} until the script ended{}", self.reason())),
             Sort::Within(length) => {
                 let rest = duration::text(length.saturating_sub(passed));
                 let hint = format!("to wait for the remaining time, end the script with run_for(\"{rest}\")");
-                (false, format!(" (not in the {time} until the script ended; {hint})"))
+                (false, format!("not in the {time} until the script ended; {hint}"))
             }
         }
     }
@@ -252,7 +261,9 @@ impl Standing {
 
 impl Host {
     fn decide(&mut self, standing: &Standing, held: bool, remark: &str) -> Fallible<()> {
-        self.checked(held, &standing.message, remark, standing.place.clone(), Some(standing.since))
+        let found = if held || standing.empty.is_some() { None } else { self.describe(&standing.observation) };
+        let remark = found.map_or_else(|| format!(" ({remark})"), |found| format!(" ({remark}: {found})"));
+        self.checked(held, &standing.message, &remark, standing.place.clone(), Some(standing.since))
     }
 
     /// Records the result of an expectation. `since` is the time from which on it was tested.
@@ -301,7 +312,7 @@ pub(super) fn conclude(host: &mut Host) {
 
 /// Refuses functions that would change the run while the condition of an expectation is tested.
 pub(super) fn only_reads(host: &Shared, function: &Function) -> Fallible<()> {
-    const HARMLESS: [&str; 4] = ["measure", "print", "setting", "traffic_report"];
+    const HARMLESS: [&str; 5] = ["measure", "print", "quantity", "setting", "traffic_report"];
     let Some(testing) = borrow(host).standing.testing else { return Ok(()) };
     if standstill::is_read(function.name) || HARMLESS.contains(&function.name) {
         return Ok(());

@@ -1,6 +1,6 @@
 //! The commands of a run with their output and exit codes, without the rest of the transcript.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use simulation::session::{CommandReport, ProcessId, Session};
 
@@ -24,6 +24,8 @@ pub struct Typed {
 pub(super) struct CommandLog {
     typed: Vec<Typed>,
     places: BTreeMap<ProcessId, usize>,
+    /// The commands that a later attempt of their wait has replaced.
+    superseded: BTreeSet<usize>,
 }
 
 impl CommandLog {
@@ -35,6 +37,10 @@ impl CommandLog {
         let line = shown.strip_prefix("$ ").unwrap_or(shown).to_owned();
         self.typed.push(Typed { line, ..Typed::default() });
         self.typed.len() - 1
+    }
+
+    pub fn supersede(&mut self, index: usize) {
+        self.superseded.insert(index);
     }
 
     pub fn count(&self) -> usize {
@@ -69,7 +75,8 @@ impl CommandLog {
                 self.typed[*place].code.get_or_insert(exit.code);
             }
         }
-        self.typed[first..].iter().filter(|typed| typed.code.is_some_and(|code| code != 0))
+        let results = (first..self.typed.len()).filter(|index| !self.superseded.contains(index));
+        results.map(|index| &self.typed[index]).filter(|typed| typed.code.is_some_and(|code| code != 0))
     }
 
     /// Takes the exit codes of the commands from the index `first` on, and forgets their processes: another copy of

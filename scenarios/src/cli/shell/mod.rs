@@ -42,6 +42,12 @@ pub(super) struct ShellArgs {
     /// Start at the top of the lesson; typing `next` runs its next block
     #[arg(long, requires = "script", group = "start")]
     step: bool,
+    /// Stop the script at its first failed expectation or error, and keep its variables
+    #[arg(long, requires = "script", group = "start")]
+    at_failure: bool,
+    /// Set a parameter that the script declares with `setting(…)`; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = super::assignment)]
+    set: Vec<(String, String)>,
     /// First replay the session that is stored in this link, from a site built with `book --live`
     #[arg(long, value_name = "LINK", group = "start", conflicts_with_all = ["seed", "student"])]
     replay: Option<String>,
@@ -62,6 +68,7 @@ const STUDENT_SEEDS: u64 = 1_000_000;
 pub(super) fn shell(args: &ShellArgs) -> CommandResult {
     let mut options = args.common.options(true)?;
     options.overrides.profile = read_profile(args.profile.as_deref())?;
+    options.settings.clone_from(&args.set);
     let is_interactive = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     if is_interactive {
         options.interrupt = signals::catch_each_interrupt().map_err(unreadable_input)?;
@@ -83,7 +90,11 @@ pub(super) fn shell(args: &ShellArgs) -> CommandResult {
             inputs: Vec::new(),
         },
     };
-    let (mut console, reply) = Console::open(source, record)?;
+    if args.at_failure && source.script.is_page() {
+        return Err(CommandError::user("--at-failure needs a Rhai script; to go through a lesson, use --step"));
+    }
+    let open = if args.at_failure { Console::open_at_failure } else { Console::open };
+    let (mut console, reply) = open(source, record)?;
     print(&text(&reply));
     if is_interactive {
         keyboard::converse(&mut console, &interrupt)

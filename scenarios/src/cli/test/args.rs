@@ -158,14 +158,25 @@ impl TestArgs {
 
     /// The command line that runs one test again with one seed.
     pub(super) fn command_to_repeat(&self, test: &Path, seed: u64) -> String {
+        let timeout = self.timeout.map(|timeout| format!("--timeout={}", duration::text(timeout)));
+        self.add_flags(format!("wavetank test {} --seed {seed}", path_word(test)), timeout)
+    }
+
+    /// The command line that opens a shell where a script fails.
+    pub(super) fn command_to_inspect(&self, test: &Path) -> String {
+        let seed = self.common.seed().map(|seed| format!("--seed={seed}"));
+        self.add_flags(format!("wavetank shell {} --at-failure", path_word(test)), seed)
+    }
+
+    fn add_flags(&self, command: String, further: Option<String>) -> String {
         let mut flags = self.common.repeated();
         flags.extend(self.set.iter().map(|(name, value)| format!("--set={name}={value}")));
         flags.extend(self.profile.iter().map(|name| format!("--profile={name}")));
-        flags.extend(self.timeout.map(|timeout| format!("--timeout={}", duration::text(timeout))));
+        flags.extend(further);
         flags.extend(self.common.allowed.folders().iter().map(|folder| format!("--allow-read={}", folder.display())));
         flags.extend(self.common.allowed.programs().iter().map(|program| format!("--allow-run={program}")));
 
-        let mut words = vec![format!("wavetank test {} --seed {seed}", path_word(test))];
+        let mut words = vec![command];
         words.extend(flags.iter().map(|flag| word(flag)));
         words.join(" ")
     }

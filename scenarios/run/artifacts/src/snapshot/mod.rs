@@ -159,7 +159,11 @@ impl Snapshot {
 /// Compares two snapshots by the rules of the older one; `None` if nothing differs that matters.
 pub fn difference(before: &Snapshot, now: &Snapshot) -> Option<Difference> {
     let mut difference = match (&before.steps, &now.steps) {
-        (Some(before), Some(now)) => compare::steps(before, &added::leave_out(before, now)),
+        (Some(before), Some(now)) => {
+            let compare = |now: &Vec<Step>| compare::steps(before, &added::leave_out(before, now));
+            let older_form = now.last().and_then(|last| last.with_all_attempts.as_ref());
+            older_form.map(compare).filter(|it| it.facts.is_empty()).unwrap_or_else(|| compare(now))
+        }
         _ => version_2::compare::snapshots(before, now),
     };
     difference.made = report::made(&before.made, &now.made);

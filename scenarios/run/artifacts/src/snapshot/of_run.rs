@@ -1,8 +1,8 @@
 //! Divides a run into steps, and fills them with its commands, values and outcome.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use script::outline::Item;
+use script::outline::{Attempted, Item};
 use script::{Options, Run, Typed};
 use simulation::session::Session;
 use wavetank_reports::account::Nanos;
@@ -17,14 +17,29 @@ use super::{Command, Exit, output};
 const MAX_SOURCE: u64 = 8 << 20;
 
 pub(super) fn steps(run: &Run, options: &Options) -> Vec<Step> {
+    let mut steps = divide(run, options, &run.outline.attempts);
+    if !run.outline.attempts.is_empty()
+        && let Some(last) = steps.last_mut()
+    {
+        last.with_all_attempts = Some(divide(run, options, &BTreeMap::new()));
+    }
+    steps
+}
+
+fn divide(run: &Run, options: &Options, attempts: &BTreeMap<usize, Attempted>) -> Vec<Step> {
     let account = run.session.as_ref().map(Session::account).unwrap_or_default();
     let origins = Origins::of(run, options, account.nodes.keys());
 
     let mut division = Division { steps: vec![Step::default()], starts: vec![0], ..Division::default() };
     for part in &run.outline.parts {
+        let attempt = if let Item::Command(index) = &part.item { attempts.get(index) } else { None };
+        if attempt == Some(&Attempted::Earlier) {
+            continue;
+        }
         let entry = origins.entry(run, &part.item);
         if !part.is_in_copy {
-            division.advance(effect(&entry), part.began, part.ended);
+            // The number of attempts must move no border.
+            division.advance(if attempt.is_some() { Effect::Waits } else { effect(&entry) }, part.began, part.ended);
         }
         let step = division.current();
         step.has_own_trial |= matches!(part.item, Item::OwnTrial(_));

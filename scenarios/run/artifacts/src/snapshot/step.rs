@@ -16,6 +16,8 @@ pub struct Step {
     pub(super) has_own_trial: bool,
     /// In the last step: the Services of the run, each with the workloads that it selects.
     pub(super) services: Vec<(String, Vec<String>)>,
+    /// In the last step of a run that polls: all steps as older versions have stored them, with every attempt.
+    pub(super) with_all_attempts: Option<Vec<Step>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

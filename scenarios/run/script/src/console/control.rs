@@ -37,6 +37,9 @@ impl Console {
             (Own::Reset, []) => {
                 self.restart(Record { inputs: Vec::new(), ..self.record }, "The cluster is back in its initial state.")
             }
+            (Own::Save, _) if self.at_failure => {
+                Reply::of(Kind::Failed, "error: a lesson cannot stop at a failure, so this session cannot be saved")
+            }
             (Own::Save, [file]) => {
                 let file = if file.ends_with(".md") { (*file).to_owned() } else { format!("{file}.md") };
                 Action::Save { file, text: self.stage.written.page() }.into()

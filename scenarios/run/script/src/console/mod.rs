@@ -6,7 +6,7 @@
 //! * `record` – what was typed, and its link; `commands` – the console's own commands; `control` – what they do.
 //! * `stage` – the running script; `blocks` – the steps of a page; `typing` – lines for the shell.
 //! * `exercise` – task, hints and check; `editor` – files in the user's editor; `trouble` – what `why` asks about.
-//! * `complete` – Tab; `written` – the session as a page.
+//! * `complete` – Tab; `written` – the session as a page; `failure` – a script up to its first failure.
 
 mod blocks;
 mod commands;
@@ -14,6 +14,7 @@ mod complete;
 mod control;
 mod editor;
 mod exercise;
+mod failure;
 mod record;
 mod stage;
 #[cfg(test)]
@@ -49,6 +50,8 @@ pub struct Console {
     hints: usize,
     /// How often the run has begun anew.
     restarts: u32,
+    /// Whether the script runs only up to its first failure.
+    at_failure: bool,
 }
 
 /// What a console runs.
@@ -144,8 +147,19 @@ impl Console {
 
     /// Runs the source up to the record's start, and then its inputs. The reply has all that a student may see of that.
     pub fn open(source: Source, record: Record) -> Result<(Console, Reply), OpenError> {
-        let (stage, mut lines) = Stage::replay(&source, &record)?;
-        let console = Console { source, record, stage, pace: Pace::Running(1.0), hints: 0, restarts: 0 };
+        Console::start(source, record, false)
+    }
+
+    /// The same for a script that stops at its first failed expectation or error.
+    #[doc(hidden)]
+    pub fn open_at_failure(source: Source, record: Record) -> Result<(Console, Reply), OpenError> {
+        Console::start(source, record, true)
+    }
+
+    fn start(source: Source, record: Record, at_failure: bool) -> Result<(Console, Reply), OpenError> {
+        let (stage, mut lines) = Stage::replay(&source, &record, at_failure)?;
+        let pace = if at_failure { Pace::Paused } else { Pace::Running(1.0) };
+        let console = Console { source, record, stage, pace, hints: 0, restarts: 0, at_failure };
         lines.splice(..0, console.task());
         Ok((console, Reply { lines, action: None }))
     }
@@ -221,7 +235,7 @@ impl Console {
 
     /// Goes on with another record, and says so.
     fn restart(&mut self, record: Record, message: &str) -> Reply {
-        match Stage::replay(&self.source, &record) {
+        match Stage::replay(&self.source, &record, self.at_failure) {
             Ok((stage, _)) => {
                 (self.stage, self.record, self.restarts) = (stage, record, self.restarts() + 1);
                 Reply::of(Kind::Simulator, message)

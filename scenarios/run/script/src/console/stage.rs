@@ -14,7 +14,7 @@ use super::{OpenError, Source};
 use crate::call::{Call, Function};
 use crate::diagnosis::explain;
 use crate::errors::{Fallible, Report};
-use crate::fields::rewrite::add_hooks;
+use crate::fields::rewrite::Rewriter;
 use crate::functions::terminal;
 use crate::host::{Host, Shared, borrow};
 use crate::imports::{self, lock};
@@ -40,8 +40,8 @@ pub(super) struct Stage {
     pub parsed: Parsed,
     name: String,
     engine: Engine,
-    scope: Scope<'static>,
-    /// The functions of the script, and the closures that were typed since.
+    pub scope: Scope<'static>,
+    /// The functions of the script, and the closures that were typed since, all with their hooks.
     functions: AST,
     texts: imports::Texts,
     work: Arc<Mutex<Option<Work>>>,
@@ -65,10 +65,10 @@ pub(super) fn lines(kind: Kind, text: &str) -> Lines {
 
 impl Stage {
     /// Runs a source and a record. Returns the lines that a student may see, with the typed ones.
-    pub fn replay(source: &Source, record: &Record) -> Result<(Stage, Lines), OpenError> {
+    pub fn replay(source: &Source, record: &Record, at_failure: bool) -> Result<(Stage, Lines), OpenError> {
         panics::contain(|| {
             let mut stage = Stage::new(source, record.seed)?;
-            let begun = stage.begin(source, record);
+            let begun = stage.begin(source, record, at_failure);
             if source.options.interrupt.signal().is_some() {
                 return Err(OpenError::Interrupted);
             }
@@ -114,7 +114,7 @@ impl Stage {
             written: Written::default(),
             next_line: 0,
             further_lines: 0,
-            functions: parsed.ast.clone_functions_only(),
+            functions: parsed.rewriter.add_hooks(&parsed.ast.clone_functions_only()).into_owned(),
             parsed,
             name: script.name.clone(),
             engine,
@@ -125,11 +125,13 @@ impl Stage {
         })
     }
 
-    fn begin(&mut self, source: &Source, record: &Record) -> Result<(), OpenError> {
+    fn begin(&mut self, source: &Source, record: &Record, at_failure: bool) -> Result<(), OpenError> {
         if source.script.is_page() {
             self.begin_page(record.start)?;
         } else if let Start::Exercise(wanted) = record.start {
             return Err(OpenError::NoExercise { wanted, count: 0 });
+        } else if at_failure {
+            self.run_to_failure()?;
         } else {
             self.run(&self.parsed.ast.clone()).map(drop).map_err(|report| OpenError::Script(vec![*report]))?;
         }
@@ -178,7 +180,11 @@ impl Stage {
 
     /// Runs statements of the script.
     pub fn run(&mut self, ast: &AST) -> Result<Dynamic, Box<Report>> {
-        match self.engine.eval_ast_with_scope(&mut self.scope, &add_hooks(ast)) {
+        self.run_rewritten(&self.parsed.rewriter.add_hooks(ast))
+    }
+
+    pub fn run_rewritten(&mut self, ast: &AST) -> Result<Dynamic, Box<Report>> {
+        match self.engine.eval_ast_with_scope(&mut self.scope, ast) {
             Ok(value) => Ok(value),
             Err(error) if matches!(*error, EvalAltResult::Exit(..)) => Ok(Dynamic::UNIT),
             Err(error) => Err(Box::new(self.report(&error))),
@@ -193,12 +199,12 @@ impl Stage {
     /// Runs code that was typed, and shows its value if that is a plain one. It leaves no variables.
     pub fn evaluate(&mut self, code: &str) -> bool {
         let ast = match self.engine.compile_with_scope(&self.scope, code) {
-            Ok(ast) => self.functions.merge(&ast),
+            Ok(ast) => self.functions.merge(&Rewriter::of(code).add_hooks(&ast)),
             Err(error) => return self.print_error(&self.report(&error.into())),
         };
         self.functions = ast.clone_functions_only();
         let variables = self.scope.len();
-        let result = self.run(&ast);
+        let result = self.run_rewritten(&ast);
         self.scope.rewind(variables);
         match result {
             Ok(value) if value.is_string() || value.is_int() || value.is_float() || value.is_bool() => {

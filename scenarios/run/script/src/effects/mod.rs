@@ -1,9 +1,9 @@
 //! The warnings about what a script has asked for in vain, so that no test passes without testing.
 //!
 //! What shows only later is in the [record of the session](simulation::session::effects) until the script ends.
-//! `commands` judges kubectl's commands. The modules `due_checks`, `stale` and `vacuous` of `reading` find expectations
-//! that never run, that check old values, or that hold only for an empty list. `scenarios/tests/all/effects/pairs.txt`
-//! has examples of these mistakes, each with a correct twin that must get no warning.
+//! `commands` judges kubectl's commands. The modules `due_checks` and `vacuous` of `reading` find expectations that
+//! never run, or that hold only for an empty list. `scenarios/tests/all/effects/pairs.txt` has examples of these
+//! mistakes, each with a correct twin that must get no warning.
 
 pub(crate) mod commands;
 
@@ -60,6 +60,15 @@ pub(crate) struct RunningTrial {
     pub nested: usize,
 }
 
+/// When the script has last read the cluster, compared with its first fault or rollout.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum LastRead {
+    #[default]
+    Never,
+    BeforeDisturbance,
+    AfterDisturbance,
+}
+
 /// The record of one run, with all copies of its cluster.
 #[derive(Default)]
 pub(crate) struct Effects {
@@ -75,6 +84,10 @@ pub(crate) struct Effects {
     selections: BTreeMap<(String, usize), Vec<Selection>>,
     /// The lines whose expectations have run.
     pub checked_lines: BTreeSet<usize>,
+    pub last_read: LastRead,
+    /// The first check after a disturbance, as long as all such checks have had only older values. A script that also
+    /// checks newer values keeps the old ones on purpose.
+    pub blind_check: Option<Place>,
     /// The calls of `snapshot_trace`, by their index in the outline.
     pub traces: Vec<(usize, Place)>,
 }

@@ -8,7 +8,7 @@ pub(super) struct Link {
     /// Whether it is written with `?`.
     pub is_optional: bool,
     is_index: bool,
-    position: Position,
+    pub position: Position,
 }
 
 impl Link {

@@ -9,10 +9,12 @@ use super::Flag;
 use super::types::Type;
 use super::words::{find_range, list_words};
 use crate::errors::{Problem, readable_type};
+use crate::evidence::code::write_call;
 
 /// A comparison in the text of a script.
 #[derive(Clone)]
 pub(crate) struct Comparison {
+    pub code: ImmutableString,
     pub operator: ImmutableString,
     pub position: Position,
     /// The operand that is written out as a text.
@@ -47,6 +49,7 @@ impl Comparison {
         let lacks_text = |text: &ImmutableString| list_words(field.as_str()).any(|it| !it.all.contains(&text.as_str()));
         let may_be_unknown_word = text.as_ref().is_some_and(lacks_text);
         let mut comparison = Comparison {
+            code: write_call(call).into(),
             operator: call.name.clone(),
             position,
             text,
@@ -173,7 +176,7 @@ impl Comparison {
             return None;
         }
         let problem = Problem::new(format!("`{}` compares with {text:?} letter by letter", self.operator));
-        Some(problem.hint("compare numbers instead; `seconds` converts a duration"))
+        Some(problem.hint("compare numbers instead; `seconds` converts a duration, and `quantity` a quantity"))
     }
 }
 

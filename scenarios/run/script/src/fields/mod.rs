@@ -51,6 +51,7 @@ pub(crate) struct Doubt {
 /// An expression that reads a field.
 #[derive(Clone, Default)]
 pub(crate) struct Site {
+    pub code: ImmutableString,
     /// Whether every object must have the field. Otherwise one is enough, so that a loop over several kinds can read
     /// `status.readyReplicas ?? status.numberReady`.
     is_strict: bool,

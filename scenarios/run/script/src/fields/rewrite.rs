@@ -4,6 +4,8 @@
 //! an assignment. Its comparisons of `()` can be overloaded only by slowing down all operators.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use rhai::{AST, ASTNode, CustomExpr, Dynamic, Engine, Expr, FnCallExpr, ImmutableString, Module, Namespace, Position};
 use rhai::{ScriptFuncDef, Shared, Stmt, StmtBlock};
@@ -11,35 +13,241 @@ use rhai::{ScriptFuncDef, Shared, Stmt, StmtBlock};
 use super::Site;
 use super::chain::{self, Link};
 use super::comparison::Comparison;
+use crate::evidence::code::write_code;
 use crate::reading::calls::COMPARISONS;
+use crate::reading::chains::{Spot, spot};
 use crate::reading::effects::is_harmless_method;
 
 /// Its inputs are the owner, the read and the keys that this follows. Its state is a [`Site`].
 pub(crate) const READ: &str = "(read)";
 /// Its inputs are the operands, and its state is a [`Comparison`].
 pub(crate) const COMPARE: &str = "(compare)";
+/// Its inputs are the parts, and its state is a [`Junction`].
+pub(crate) const JUNCTION: &str = "(junction)";
+/// Its input is the operand of `!`, and its state is the code of that operand.
+pub(crate) const NEGATION: &str = "(negation)";
+/// Its input is the expression of a statement.
+pub(crate) const STATEMENT: &str = "(statement)";
 /// Its state is the body of a function, as an expression. Only this hook has a name that can be parsed.
 pub(crate) const BODY: &str = "wavetank_body";
 /// The variable that holds the owner during a read, unless the owner is a variable itself.
 pub(crate) const OWNER: &str = "(value)";
 
-/// The script to run. Static analyses, and the functions that the cluster runs, use the original.
-pub(crate) fn add_hooks(ast: &AST) -> Cow<'_, AST> {
-    if !needs_hooks(ast) {
-        return Cow::Borrowed(ast);
-    }
-    let mut statements = ast.statements().to_vec();
-    rewrite_statements(&mut statements);
+/// `&&` or `||`.
+#[derive(Clone)]
+pub(crate) struct Junction {
+    /// The value of a part that ends the evaluation.
+    pub decisive: bool,
+    pub codes: Vec<ImmutableString>,
+}
 
-    let mut functions = Module::new();
-    for function in ast.iter_fn_def() {
-        functions.set_script_fn(rewrite_function(function));
+/// Adds the hooks to the code of one file.
+#[derive(Clone, Debug)]
+pub(crate) struct Rewriter {
+    /// Where the text has `?[`. Rhai's parser drops the `?` if a dot follows the index.
+    pub optional_indexes: Arc<BTreeSet<Spot>>,
+    /// Whether each statement gets a hook that keeps the variables after an error.
+    pub keeps_variables: bool,
+}
+
+impl Rewriter {
+    pub fn of(source: &str) -> Rewriter {
+        let mut spots = BTreeSet::new();
+        for (number, line) in (1..).zip(source.lines()).filter(|(_, line)| line.contains("?[")) {
+            for (column, (offset, _)) in (1..).zip(line.char_indices()) {
+                if line[offset..].starts_with("?[") {
+                    spots.insert((number, column));
+                }
+            }
+        }
+        Rewriter { optional_indexes: spots.into(), keeps_variables: false }
     }
-    let mut rewritten = AST::new(statements, functions);
-    if let Some(source) = ast.source() {
-        rewritten.set_source(source);
+
+    /// The script to run. Static analyses, and the functions that the cluster runs, use the original.
+    pub fn add_hooks<'a>(&self, ast: &'a AST) -> Cow<'a, AST> {
+        if !self.keeps_variables && !needs_hooks(ast) {
+            return Cow::Borrowed(ast);
+        }
+        let mut statements = ast.statements().to_vec();
+        self.rewrite_statements(&mut statements);
+
+        let mut functions = Module::new();
+        for function in ast.iter_fn_def() {
+            functions.set_script_fn(self.rewrite_function(function));
+        }
+        let mut rewritten = AST::new(statements, functions);
+        if let Some(source) = ast.source() {
+            rewritten.set_source(source);
+        }
+        Cow::Owned(rewritten)
     }
-    Cow::Owned(rewritten)
+
+    /// Rhai does not export the type of a function's body. So the new body is parsed from a hook that holds the
+    /// statements.
+    fn rewrite_function(&self, function: &Shared<ScriptFuncDef>) -> Shared<ScriptFuncDef> {
+        let mut alone = Module::new();
+        alone.set_script_fn(function.clone());
+        let alone = AST::new_from_module(alone);
+        if !self.keeps_variables && !needs_hooks(&alone) {
+            return function.clone();
+        }
+
+        let mut statements = Vec::new();
+        alone.walk(&mut |path| {
+            if let [ASTNode::Stmt(statement)] = path {
+                statements.push((*statement).clone());
+            }
+            true
+        });
+        self.rewrite_statements(&mut statements);
+        let block = StmtBlock::new(statements, function.body.start_position(), function.body.end_position());
+        let body = Expr::Stmt(block.into());
+
+        let mut parser = Engine::new_raw();
+        parser.register_custom_syntax_with_state_raw(
+            BODY,
+            move |_, _, state| {
+                *state = Dynamic::from(body.clone());
+                Ok(None)
+            },
+            false,
+            |_, _, _| unreachable!("this engine only parses"),
+        );
+        let parsed = parser.compile(format!("fn f() {{ {BODY} }}")).expect("the hook is registered");
+        let mut rewritten = ScriptFuncDef::clone(function);
+        rewritten.body = parsed.iter_fn_def().next().expect("the text has a function").body.clone();
+        rewritten.into()
+    }
+
+    fn rewrite_statements(&self, statements: &mut [Stmt]) {
+        for statement in statements {
+            self.rewrite_statement(statement);
+            if self.keeps_variables {
+                hook_statement(statement);
+            }
+        }
+    }
+
+    fn rewrite_statement(&self, statement: &mut Stmt) {
+        match statement {
+            Stmt::If(flow, _) | Stmt::While(flow, _) | Stmt::Do(flow, ..) | Stmt::TryCatch(flow, _) => {
+                self.rewrite(&mut flow.expr);
+                self.rewrite_statements(flow.body.statements_mut());
+                self.rewrite_statements(flow.branch.statements_mut());
+            }
+            Stmt::For(parts, _) => {
+                self.rewrite(&mut parts.2.expr);
+                self.rewrite_statements(parts.2.body.statements_mut());
+            }
+            Stmt::Switch(parts, _) => {
+                self.rewrite(&mut parts.0);
+                self.rewrite_all(parts.1.expressions.iter_mut().flat_map(|case| [&mut case.lhs, &mut case.rhs]));
+            }
+            Stmt::FnCall(call, position) if compares_values(call) => {
+                *statement = Stmt::Expr(self.hook_comparison(call, *position).into());
+            }
+            Stmt::FnCall(call, position) if call.name == "!" => {
+                *statement = Stmt::Expr(self.hook_negation(&mut call.args[0], *position).into());
+            }
+            Stmt::FnCall(call, _) => self.rewrite_all(call.args.iter_mut()),
+            Stmt::Var(parts, ..) => self.rewrite(&mut parts.1),
+            Stmt::Assignment(parts) => self.rewrite(&mut parts.1.rhs),
+            Stmt::Block(block) => self.rewrite_statements(block.statements_mut()),
+            Stmt::Expr(value) | Stmt::Return(Some(value), ..) | Stmt::BreakLoop(Some(value), ..) => self.rewrite(value),
+            _ => {}
+        }
+    }
+
+    fn rewrite_all<'a>(&self, expressions: impl Iterator<Item = &'a mut Expr>) {
+        for expression in expressions {
+            self.rewrite(expression);
+        }
+    }
+
+    fn rewrite(&self, expression: &mut Expr) {
+        match expression {
+            Expr::Dot(..) | Expr::Index(..) => *expression = self.rewrite_chain(expression.take(), &Purpose::Other),
+            Expr::FnCall(call, position) if compares_values(call) => {
+                *expression = self.hook_comparison(call, *position)
+            }
+            Expr::FnCall(call, position) if call.name == "!" => {
+                *expression = self.hook_negation(&mut call.args[0], *position)
+            }
+            Expr::FnCall(call, _) | Expr::MethodCall(call, _) => self.rewrite_all(call.args.iter_mut()),
+            Expr::InterpolatedString(parts, _) | Expr::Array(parts, _) => self.rewrite_all(parts.iter_mut()),
+            Expr::And(parts, position) => *expression = self.hook_junction(parts, false, *position),
+            Expr::Or(parts, position) => *expression = self.hook_junction(parts, true, *position),
+            Expr::Coalesce(parts, _) => self.rewrite_all(parts.iter_mut()),
+            Expr::Map(entries, _) => self.rewrite_all(entries.0.iter_mut().map(|(_, value)| value)),
+            Expr::Stmt(block) => self.rewrite_statements(block.statements_mut()),
+            _ => {}
+        }
+    }
+
+    fn hook_comparison(&self, call: &mut FnCallExpr, position: Position) -> Expr {
+        let comparison = Comparison::read(call, position);
+        let mut purpose = comparison.text.clone().map_or(Purpose::Compared, Purpose::ComparedWith);
+        // A comparison with `()` asks whether a value is missing.
+        if call.args.iter().any(Expr::is_unit) {
+            comparison.was_meaningful.set();
+            purpose = Purpose::Other;
+        }
+        let operands = call.args.iter_mut().map(|operand| self.rewrite_chain(operand.take(), &purpose)).collect();
+        make_hook(COMPARE, operands, Dynamic::from(comparison), position)
+    }
+
+    /// A method may change the field that it is called on, which a hook would copy. If that field is missing, the call
+    /// fails anyway, unless it is written with `?.`.
+    fn rewrite_chain(&self, whole: Expr, purpose: &Purpose) -> Expr {
+        let code = ImmutableString::from(write_code(&whole));
+        let (mut root, all) = chain::split(whole);
+        self.rewrite(&mut root);
+
+        let mut links = Vec::new();
+        for mut link in all {
+            self.rewrite(&mut link.content);
+            link.is_optional |= spot(link.position).is_some_and(|spot| self.optional_indexes.contains(&spot));
+            if link.is_optional && matches!(&link.content, Expr::MethodCall(call, _) if is_harmless_method(&call.name))
+            {
+                root = hook_read(root, std::mem::take(&mut links), &Purpose::Other, code.clone());
+            }
+            links.push(link);
+        }
+        hook_read(root, links, purpose, code)
+    }
+
+    fn hook_junction(&self, parts: &mut [Expr], decisive: bool, position: Position) -> Expr {
+        let codes = parts.iter().map(|part| write_code(part).into()).collect();
+        self.rewrite_all(parts.iter_mut());
+        make_hook(
+            JUNCTION,
+            parts.iter_mut().map(Expr::take).collect(),
+            Dynamic::from(Junction { decisive, codes }),
+            position,
+        )
+    }
+
+    fn hook_negation(&self, operand: &mut Expr, position: Position) -> Expr {
+        let code = write_code(operand);
+        self.rewrite(operand);
+        make_hook(NEGATION, vec![operand.take()], code.into(), position)
+    }
+}
+
+fn hook_statement(statement: &mut Stmt) {
+    if let Stmt::FnCall(call, position) = statement {
+        *statement = Stmt::Expr(Expr::FnCall(call.clone(), *position).into());
+    }
+    let value = match statement {
+        Stmt::Expr(value) | Stmt::Return(Some(value), ..) => &mut **value,
+        Stmt::If(flow, _) => &mut flow.expr,
+        Stmt::For(parts, _) => &mut parts.2.expr,
+        Stmt::Var(parts, ..) => &mut parts.1,
+        Stmt::Assignment(parts) => &mut parts.1.rhs,
+        _ => return,
+    };
+    let position = value.position();
+    *value = make_hook(STATEMENT, vec![value.take()], Dynamic::UNIT, position);
 }
 
 /// Whether the owner of a field can be looked at without evaluating or copying it.
@@ -52,110 +260,16 @@ pub(crate) fn is_in_scope(owner: &Expr) -> bool {
 
 fn needs_hooks(ast: &AST) -> bool {
     !ast.walk(&mut |path| match path.last() {
-        Some(ASTNode::Expr(Expr::Property(..) | Expr::Index(..))) => false,
-        Some(ASTNode::Expr(Expr::FnCall(call, _)) | ASTNode::Stmt(Stmt::FnCall(call, _))) => !compares_values(call),
+        Some(ASTNode::Expr(Expr::Property(..) | Expr::Index(..) | Expr::And(..) | Expr::Or(..))) => false,
+        Some(ASTNode::Expr(Expr::FnCall(call, _)) | ASTNode::Stmt(Stmt::FnCall(call, _))) => {
+            !compares_values(call) && call.name != "!"
+        }
         _ => true,
     })
 }
 
-/// Rhai does not export the type of a function's body. So the new body is parsed from a hook that holds the statements.
-fn rewrite_function(function: &Shared<ScriptFuncDef>) -> Shared<ScriptFuncDef> {
-    let mut alone = Module::new();
-    alone.set_script_fn(function.clone());
-    let alone = AST::new_from_module(alone);
-    if !needs_hooks(&alone) {
-        return function.clone();
-    }
-
-    let mut statements = Vec::new();
-    alone.walk(&mut |path| {
-        if let [ASTNode::Stmt(statement)] = path {
-            statements.push((*statement).clone());
-        }
-        true
-    });
-    rewrite_statements(&mut statements);
-    let block = StmtBlock::new(statements, function.body.start_position(), function.body.end_position());
-    let body = Expr::Stmt(block.into());
-
-    let mut parser = Engine::new_raw();
-    parser.register_custom_syntax_with_state_raw(
-        BODY,
-        move |_, _, state| {
-            *state = Dynamic::from(body.clone());
-            Ok(None)
-        },
-        false,
-        |_, _, _| unreachable!("this engine only parses"),
-    );
-    let parsed = parser.compile(format!("fn f() {{ {BODY} }}")).expect("the hook is registered");
-    let mut rewritten = ScriptFuncDef::clone(function);
-    rewritten.body = parsed.iter_fn_def().next().expect("the text has a function").body.clone();
-    rewritten.into()
-}
-
-fn rewrite_statements(statements: &mut [Stmt]) {
-    for statement in statements {
-        rewrite_statement(statement);
-    }
-}
-
-fn rewrite_statement(statement: &mut Stmt) {
-    match statement {
-        Stmt::If(flow, _) | Stmt::While(flow, _) | Stmt::Do(flow, ..) | Stmt::TryCatch(flow, _) => {
-            rewrite(&mut flow.expr);
-            rewrite_statements(flow.body.statements_mut());
-            rewrite_statements(flow.branch.statements_mut());
-        }
-        Stmt::For(parts, _) => {
-            rewrite(&mut parts.2.expr);
-            rewrite_statements(parts.2.body.statements_mut());
-        }
-        Stmt::Switch(parts, _) => {
-            rewrite(&mut parts.0);
-            rewrite_all(parts.1.expressions.iter_mut().flat_map(|case| [&mut case.lhs, &mut case.rhs]));
-        }
-        Stmt::FnCall(call, position) if compares_values(call) => {
-            *statement = Stmt::Expr(hook_comparison(call, *position).into());
-        }
-        Stmt::FnCall(call, _) => rewrite_all(call.args.iter_mut()),
-        Stmt::Var(parts, ..) => rewrite(&mut parts.1),
-        Stmt::Assignment(parts) => rewrite(&mut parts.1.rhs),
-        Stmt::Block(block) => rewrite_statements(block.statements_mut()),
-        Stmt::Expr(value) | Stmt::Return(Some(value), ..) | Stmt::BreakLoop(Some(value), ..) => rewrite(value),
-        _ => {}
-    }
-}
-
-fn rewrite_all<'a>(expressions: impl Iterator<Item = &'a mut Expr>) {
-    for expression in expressions {
-        rewrite(expression);
-    }
-}
-
-fn rewrite(expression: &mut Expr) {
-    match expression {
-        Expr::Dot(..) | Expr::Index(..) => *expression = rewrite_chain(expression.take(), &Purpose::Other),
-        Expr::FnCall(call, position) if compares_values(call) => *expression = hook_comparison(call, *position),
-        Expr::FnCall(call, _) | Expr::MethodCall(call, _) => rewrite_all(call.args.iter_mut()),
-        Expr::InterpolatedString(parts, _) | Expr::Array(parts, _) => rewrite_all(parts.iter_mut()),
-        Expr::And(parts, _) | Expr::Or(parts, _) | Expr::Coalesce(parts, _) => rewrite_all(parts.iter_mut()),
-        Expr::Map(entries, _) => rewrite_all(entries.0.iter_mut().map(|(_, value)| value)),
-        Expr::Stmt(block) => rewrite_statements(block.statements_mut()),
-        _ => {}
-    }
-}
-
-/// A comparison with `()` asks whether a value is missing, and needs no hook.
 fn compares_values(call: &FnCallExpr) -> bool {
-    COMPARISONS.contains(&call.name.as_str()) && call.args.len() == 2 && !call.args.iter().any(Expr::is_unit)
-}
-
-fn hook_comparison(call: &mut FnCallExpr, position: Position) -> Expr {
-    let comparison = Comparison::read(call, position);
-    let purpose = comparison.text.clone().map_or(Purpose::Compared, Purpose::ComparedWith);
-    let operands = call.args.iter_mut().map(|operand| rewrite_chain(operand.take(), &purpose)).collect();
-    make_hook(COMPARE, operands, Dynamic::from(comparison), position)
+    COMPARISONS.contains(&call.name.as_str()) && call.args.len() == 2
 }
 
 /// What the script does with the value of a chain.
@@ -165,25 +279,8 @@ enum Purpose {
     Other,
 }
 
-/// A method may change the field that it is called on, which a hook would copy. If that field is missing, the call
-/// fails anyway, unless it is written with `?.`.
-fn rewrite_chain(whole: Expr, purpose: &Purpose) -> Expr {
-    let (mut root, all) = chain::split(whole);
-    rewrite(&mut root);
-
-    let mut links = Vec::new();
-    for mut link in all {
-        rewrite(&mut link.content);
-        if link.is_optional && matches!(&link.content, Expr::MethodCall(call, _) if is_harmless_method(&call.name)) {
-            root = hook_read(root, std::mem::take(&mut links), &Purpose::Other);
-        }
-        links.push(link);
-    }
-    hook_read(root, links, purpose)
-}
-
 /// Puts a hook around the properties and indexes at the end of a chain.
-fn hook_read(root: Expr, mut links: Vec<Link>, purpose: &Purpose) -> Expr {
+fn hook_read(root: Expr, mut links: Vec<Link>, purpose: &Purpose, code: ImmutableString) -> Expr {
     let count = links.iter().rev().map_while(Link::to_key).count();
     if count == 0 {
         return chain::join(root, links);
@@ -211,6 +308,7 @@ fn hook_read(root: Expr, mut links: Vec<Link>, purpose: &Purpose) -> Expr {
     // That one value of a variable names a field says nothing about its other values.
     let has_variable_key = matches!(keys.last(), Some(Expr::Variable(..)));
     let site = Site {
+        code,
         is_strict: has_variable_key || matches!(purpose, Purpose::Compared),
         is_constant: !has_variable_key,
         is_property: path.last().is_some_and(|link| matches!(link.content, Expr::Property(..))),

@@ -105,6 +105,7 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
     for (name, read) in fields {
         let host = host.clone();
         engine.register_get(name, move |handle: &mut ClientsHandle| {
+            borrow(&host).note_read();
             let host = borrow(&host);
             let cluster = host.session.as_ref().map(|session| handle.cluster.find_cluster(session));
             let figures = cluster.and_then(|cluster| cluster.world().api_clients(handle.group));

@@ -1,17 +1,15 @@
 //! Expectations. A failed one is recorded, and the script continues.
 
-use rhai::{Dynamic, FnPtr};
+use rhai::Dynamic;
 use simulation::duration;
 use simulation::session::effects::{Request, note_waited};
 
 use super::effects::check_condition;
 use super::{Call, Function, Group, Receiver};
-use crate::call::answer;
-use crate::drive::{Test, pass_until, test_of};
 use crate::errors::{Fallible, Problem};
 use crate::host::{Plan, borrow, text};
+use crate::polling::{EmptyLists, Polled, poll};
 use crate::reading::vacuous::{ListName, argument};
-use crate::standing::empty_list;
 use crate::words::one_line;
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -59,7 +57,12 @@ fn expect(call: &Call<'_>) -> Fallible<Dynamic> {
     borrow(call.host).reading.vacuous.forget();
     match empty {
         Some(list) => record(call, false, &message, &format!(" ({})", list.reason(&message))),
-        None => record(call, held, &message, ""),
+        None if held => record(call, true, &message, ""),
+        None => {
+            let observation = borrow(call.host).observe(condition);
+            let remark = borrow(call.host).describe(&observation).map_or(String::new(), |found| format!(" ({found})"));
+            record(call, false, &message, &remark)
+        }
     }
 }
 
@@ -89,13 +92,8 @@ fn expect_within(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     let began = borrow(call.host).session()?.now();
     check_condition(call, &condition);
-    let test = test_of(call, &condition);
-    let mut empty = None;
-    let held = pass_until(call, began.saturating_add(timeout), test, &mut || {
-        let holds;
-        (holds, empty) = holds_over_something(call, &condition, test)?;
-        Ok(holds)
-    })?;
+    let Polled { holds: held, observation, empty } =
+        poll(call, &condition, began.saturating_add(timeout), EmptyLists::Refused)?;
     let took = borrow(call.host).now().saturating_sub(began);
     if held && took == 0 && borrow(call.host).schedule.values().any(|plan| !matches!(plan, Plan::End(_))) {
         borrow(call.host).ask(&call.place(), Request::HeldAtOnce(call.function.name));
@@ -105,22 +103,13 @@ fn expect_within(call: &Call<'_>) -> Fallible<Dynamic> {
     }
     let remark = match (held, empty) {
         (true, _) => format!(" (after {})", duration::text(took / 1_000_000 * 1_000_000)),
-        (false, None) => format!(" (not within {})", duration::text(timeout)),
+        (false, None) => {
+            let late = format!("not within {}", duration::text(timeout));
+            format!(" ({})", borrow(call.host).add_observation(&late, &observation))
+        }
         (false, Some(list)) => format!(" (not within {}: {})", duration::text(timeout), list.reason(&message)),
     };
     record(call, held, &message, &remark)
-}
-
-/// Whether a condition holds. If it holds only because a list is empty, the answer is false, with that list.
-fn holds_over_something(call: &Call<'_>, condition: &FnPtr, test: Test) -> Fallible<(bool, Option<ListName>)> {
-    borrow(call.host).reading.vacuous.forget();
-    let value = answer(call, condition)?;
-    if !value.as_bool().unwrap_or_default() {
-        return Ok((false, None));
-    }
-    let text = text::of(call.context, call.host);
-    let empty = empty_list(call, condition, test, text.as_deref(), &value);
-    Ok((empty.is_none(), empty))
 }
 
 pub(super) fn record(call: &Call<'_>, held: bool, message: &str, remark: &str) -> Fallible<Dynamic> {

@@ -88,6 +88,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
     let of = host.clone();
     engine.register_get("output", move |handle: &mut Handle| {
+        borrow(&of).note_read();
         borrow(&of).processes.get(&handle.0).map(|process| process.output.clone()).unwrap_or_default()
     });
     let of = host.clone();
@@ -103,6 +104,7 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
 
 /// The exit code of a process that has ended or was stopped.
 fn ended(host: &Shared, process: ProcessId) -> Option<i32> {
+    borrow(host).note_read();
     let mut host = borrow(host);
     if host.processes.get(&process).is_some_and(|known| known.stopped) {
         return Some(INTERRUPTED);
@@ -128,6 +130,10 @@ fn kubectl(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn apply(call: &Call<'_>) -> Fallible<Dynamic> {
     let yaml = match to_json(call.arg(0)?).map_err(Problem::new)? {
+        Value::String(path) if !path.trim().is_empty() && !path.contains([':', '\n', '#']) => {
+            let problem = Problem::new("`apply` needs the manifest itself, and this text is none");
+            return Err(problem.hint(format!("to apply a file, write kubectl(\"apply -f {path}\")")).into());
+        }
         Value::String(yaml) => yaml,
         object @ Value::Object(_) => api::yaml_text(&object),
         Value::Array(objects) => objects.iter().map(api::yaml_text).collect::<Vec<_>>().join("---\n"),

@@ -1,5 +1,6 @@
 //! Expectations that say how a value differs from the expected one.
 
+use import::SecretMask;
 use rhai::{Array, Dynamic};
 use serde_json::Value;
 use simulation::duration;
@@ -12,15 +13,13 @@ use super::{Call, Function, Group, Receiver};
 use crate::convert::to_json;
 use crate::drive::{Test, pass_until};
 use crate::errors::{Fallible, Problem};
+use crate::evidence::{hide_in_value, shorten};
 use crate::fields::comparison::NO_RESULT;
 use crate::fields::types::{Type, Types};
 use crate::host::{borrow, text};
 use crate::object::Object;
 use crate::reading::calls::may_expect_nothing;
 use crate::words::one_line;
-
-/// A longer value is cut in a message. [characters]
-const MAX_SHOWN: usize = 200;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
@@ -68,8 +67,7 @@ fn read_data(value: &Dynamic) -> Fallible<Value> {
 }
 
 fn show(value: &Value) -> String {
-    let text = if value.is_null() { "()".to_owned() } else { value.to_string() };
-    text.char_indices().nth(MAX_SHOWN).map_or_else(|| text.clone(), |(end, _)| format!("{}…", &text[..end]))
+    if value.is_null() { "()".to_owned() } else { shorten(&value.to_string()) }
 }
 
 /// As in a script, 1 equals 1.0.
@@ -77,18 +75,38 @@ fn are_equal(found: &Value, expected: &Value) -> bool {
     found == expected || (found.is_f64() || expected.is_f64()) && found.as_f64() == expected.as_f64()
 }
 
+fn hide_secrets(value: &mut Value, mask: &SecretMask) {
+    match value {
+        Value::String(text) => *text = hide_in_value(text, mask),
+        Value::Array(items) => {
+            for item in items {
+                hide_secrets(item, mask);
+            }
+        }
+        Value::Object(fields) => {
+            for field in fields.values_mut() {
+                hide_secrets(field, mask);
+            }
+        }
+        _ => {}
+    }
+}
+
 fn expect_eq(call: &Call<'_>) -> Fallible<Dynamic> {
     let [found, expected] = fill_omitted(call.host, [call.arg(0)?.clone(), call.arg(1)?.clone()]);
     if [&found, &expected].iter().all(|value| value.is_unit() && !Type::of(value).has_schema()) {
         warn_of_missing_values(call);
     }
-    let found = read_data(&found)?;
-    let expected = read_data(&expected)?;
+    let mut found = read_data(&found)?;
+    let mut expected = read_data(&expected)?;
+    let is_equal = are_equal(&found, &expected);
+    for value in [&mut found, &mut expected] {
+        hide_secrets(value, borrow(call.host).make_mask());
+    }
     let message = match call.args.len() {
         2 => format!("the value is {}", show(&expected)),
         _ => one_line(&call.text(2, "message")?).to_string(),
     };
-    let is_equal = are_equal(&found, &expected);
     let remark =
         if is_equal { String::new() } else { format!(" (found {}, expected {})", show(&found), show(&expected)) };
     record(call, is_equal, &message, &remark)
@@ -168,7 +186,7 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
         Value::String(yaml) => api::yaml_document(&crate::words::dedent(&yaml)).ok(),
         other => Some(other),
     };
-    let Some(wanted) = wanted.filter(|wanted| wanted.is_object() || wanted.is_array()) else {
+    let Some(mut wanted) = wanted.filter(|wanted| wanted.is_object() || wanted.is_array()) else {
         return Err(call.wrong("description", "a map, or YAML text of one", call.arg(1)?).into());
     };
     let target = call.arg(0)?.clone().into_string().ok();
@@ -201,10 +219,15 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
     if borrow(call.host).now() > began {
         note_waited(borrow(call.host).session()?);
     }
+    if target.is_some() {
+        borrow(call.host).note_read();
+    }
     if wanted.get("status").is_some() {
         borrow(call.host).note_state_read();
     }
 
+    hide_secrets(&mut wanted, borrow(call.host).make_mask());
+    let mismatch = mismatch.map(|text| borrow(call.host).make_mask().hide(&text));
     let message = format!("{} matches {}", target.as_deref().unwrap_or("the value"), show(&wanted));
     if let Some(problem) = unknown {
         let sentences = Vec::from_iter([problem.message].into_iter().chain(problem.hint));

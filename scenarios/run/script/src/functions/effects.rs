@@ -4,6 +4,7 @@ use rhai::{Dynamic, FnPtr};
 use simulation::session::effects::{Line, Record, Request, has_active_fault, note_waited};
 
 use crate::call::{Call, Group};
+use crate::effects::LastRead;
 use crate::errors::{Fallible, Problem};
 use crate::fields::types::Type;
 use crate::host::{Plan, borrow, text};
@@ -49,13 +50,19 @@ pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
     if acts {
         set_line(call, None);
     }
+    if has_read_cluster(call, &result) {
+        borrow(call.host).note_read();
+    }
     let mut value = result?;
+    #[cfg(test)]
+    super::types::check_result(name, &value);
 
     if NEED_TIME.contains(&name) {
         let place = call.place();
         borrow(call.host).ask(&place, Request::Action(name));
     }
     let mut host = borrow(call.host);
+    host.stop_if_failed()?;
     if host.now() > began && call.function.group != Group::Commands {
         note_waited(host.session()?);
     }
@@ -63,6 +70,18 @@ pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
         host.fields.types.tag(&mut value, Type::RESULT);
     }
     Ok(value)
+}
+
+/// Whether a call has given the script something new that a check may use.
+fn has_read_cluster(call: &Call<'_>, result: &Fallible<Dynamic>) -> bool {
+    if borrow(call.host).effects.last_read == LastRead::AfterDisturbance {
+        return false;
+    }
+    match (call.function.group, result) {
+        (Group::Objects, _) | (_, Err(_)) => true,
+        (Group::Checks | Group::Prose, _) => false,
+        (_, Ok(value)) => !value.is_unit() && !value.is_variant() && !is_dropped(call),
+    }
 }
 
 fn set_line(call: &Call<'_>, line: Option<Line>) {

@@ -305,7 +305,7 @@ fn curl(call: &Call<'_>) -> Fallible<Dynamic> {
     }
     drop(host);
     let answer = finish(call, None, exit.clone(), &tools)?;
-    borrow(call.host).command_ended("", &format!("curl {shown}"), &exit, call.place())?;
+    borrow(call.host).command_ended(format!("curl {shown}"), &exit, call.place())?;
     Ok(answer)
 }
 

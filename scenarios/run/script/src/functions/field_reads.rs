@@ -5,10 +5,12 @@ use std::any::TypeId;
 use rhai::{Array, Dynamic, Engine, EvalContext, Expr, Expression, ImmutableString, Map, NativeCallContext, Position};
 use simulation::hints::is_slip;
 
+use super::logic::{run_junction, run_negation};
 use crate::convert::to_script;
 use crate::errors::{Fallible, Place, Problem};
+use crate::evidence::Evidence;
 use crate::fields::comparison::{Comparison, Evaluation, compare};
-use crate::fields::rewrite::{BODY, COMPARE, OWNER, READ, is_in_scope};
+use crate::fields::rewrite::{BODY, COMPARE, JUNCTION, NEGATION, OWNER, READ, STATEMENT, is_in_scope};
 use crate::fields::types::Type;
 use crate::fields::{Doubt, Site};
 use crate::host::{Host, Shared, borrow};
@@ -49,7 +51,14 @@ enum Missing {
 
 /// Call it after `values::register`, whose functions know no cluster.
 pub(super) fn register(engine: &mut Engine, shared: &Shared) {
-    let hooks: [(&str, Hook); 3] = [(READ, run_read), (COMPARE, run_comparison), (BODY, run_body)];
+    let hooks: [(&str, Hook); 6] = [
+        (JUNCTION, run_junction),
+        (NEGATION, run_negation),
+        (STATEMENT, run_statement),
+        (READ, run_read),
+        (COMPARE, run_comparison),
+        (BODY, run_body),
+    ];
     for (name, hook) in hooks {
         let host = shared.clone();
         engine
@@ -202,6 +211,20 @@ fn run_body(_: &Shared, context: &mut EvalContext, _: &[Expression], state: &Dyn
     context.eval_expression_tree(&Expression::from(&*body))
 }
 
+/// Rhai forgets the variables of a block or function as soon as an error leaves it.
+fn run_statement(host: &Shared, context: &mut EvalContext, inputs: &[Expression], _: &Dynamic) -> Fallible<Dynamic> {
+    let result = context.eval_expression_tree(&inputs[0]);
+    if let Some(failure) = &mut borrow(host).first_failure {
+        match &result {
+            Err(error) if !error.is_pseudo_error() => {
+                failure.scopes.push(context.scope().iter().map(|(name, _, value)| (name, value)).collect());
+            }
+            _ => failure.scopes.clear(),
+        }
+    }
+    result
+}
+
 fn run_comparison(
     host: &Shared,
     context: &mut EvalContext,
@@ -211,20 +234,35 @@ fn run_comparison(
     let comparison = state.read_lock::<Comparison>().expect("the hook holds a comparison");
     let left = context.eval_expression_tree(&inputs[0])?.flatten();
     let right = context.eval_expression_tree(&inputs[1])?.flatten();
-    let [mut left, mut right] = fill_omitted(host, [left, right]);
+    let [left, right] = fill_omitted(host, [left, right]);
     if !comparison.was_meaningful.is_set() {
         observe(host, context.source(), &comparison, &left, &right);
     }
 
+    let result = compare_values(context, &comparison, &left, &right)?;
+    let code = comparison.code.clone();
+    let operator = comparison.operator.clone();
+    Ok(borrow(host).evidence.attach(result, Evidence::Comparison { code, result, operator, operands: [left, right] }))
+}
+
+fn compare_values(
+    context: &mut EvalContext,
+    comparison: &Comparison,
+    left: &Dynamic,
+    right: &Dynamic,
+) -> Fallible<bool> {
     // The commonest comparisons should not pay for the lookup of a function.
     let operator = comparison.operator.as_str();
     if let (Ok(left), Ok(right)) = (left.as_int(), right.as_int()) {
-        return Ok(compare(&left, operator, &right).into());
+        return Ok(compare(&left, operator, &right));
     }
     if let (Some(left), Some(right)) = (left.read_lock::<ImmutableString>(), right.read_lock::<ImmutableString>()) {
-        return Ok(compare(&left.as_str(), operator, &right.as_str()).into());
+        return Ok(compare(&left.as_str(), operator, &right.as_str()));
     }
-    context.call_native_fn_raw(operator, false, &mut [&mut left, &mut right]).map_err(|mut error| {
+    if left.is_unit() != right.is_unit() {
+        return Ok(operator == "!=");
+    }
+    context.call_native_fn(operator, (left.clone(), right.clone())).map_err(|mut error| {
         error.set_position(comparison.position);
         error
     })
@@ -298,6 +336,13 @@ fn run_read(host: &Shared, context: &mut EvalContext, inputs: &[Expression], sta
             error = borrow(host).fields.types.describe_unknown(owner, &name).into();
             error.set_position(position);
             Err(error)
+        }
+        // A tag above 0 comes from a condition that the script has stored in a map or list.
+        (_, Ok(value))
+            if value.tag() <= 0
+                && let Ok(result) = value.as_bool() =>
+        {
+            Ok(borrow(host).evidence.attach(result, Evidence::Flag { code: site.code.clone(), result }))
         }
         (_, result) => result,
     }

@@ -12,6 +12,7 @@ use rhai::{Array, Dynamic, Engine, FnPtr, NativeCallContext};
 use simulation::session::stored::StoredKey;
 
 use crate::errors::Fallible;
+use crate::evidence::Evidence;
 use crate::host::{Shared, borrow, text};
 use crate::object::Object;
 use crate::reading::chains::spot;
@@ -117,12 +118,17 @@ fn next_open(listing: &Listing, verdicts: &Mutex<Verdicts>, before: Option<&Stor
 /// Evaluates the closure for a member and caches the result.
 fn decide(
     context: &NativeCallContext<'_>,
+    host: &Shared,
     verdicts: &Mutex<Verdicts>,
     closure: &FnPtr,
     (key, object): (StoredKey, Object),
 ) -> Fallible<bool> {
     work::count(|work| work.closures += 1);
-    let accepted = accepts(context, closure, &mut Dynamic::from(object.clone()), 0)?;
+    let result = ask(context, closure, &mut Dynamic::from(object.clone()), 0)?;
+    let accepted = result.as_bool().unwrap_or(false);
+    if let Some(evidence) = borrow(host).evidence.find(&result) {
+        lock(verdicts).evidence.insert(key.clone(), evidence);
+    }
     lock(verdicts).decide(&key, object, accepted);
     Ok(accepted)
 }
@@ -131,7 +137,7 @@ fn filter(context: &NativeCallContext<'_>, host: &Shared, args: Args<'_, '_>) ->
     let Some((list, closure)) = parts(args) else { return Ok(Dynamic::UNIT) };
     if let Some((listing, verdicts)) = cached(context, host, list, &closure) {
         while let Some(member) = next_open(&listing, &verdicts, None) {
-            decide(context, &verdicts, &closure, member)?;
+            decide(context, host, &verdicts, &closure, member)?;
         }
         let view = lock(&verdicts).accepted().clone();
         return Ok(hand_out(context, host, Listing { view, name: listing.name.filtered() }));
@@ -160,20 +166,40 @@ fn some(context: &NativeCallContext<'_>, host: &Shared, args: Args<'_, '_>) -> F
 fn find(context: &NativeCallContext<'_>, host: &Shared, args: Args<'_, '_>, wanted: bool) -> Fallible<Dynamic> {
     let Some((list, closure)) = parts(args) else { return Ok(Dynamic::UNIT) };
     if let Some((listing, verdicts)) = cached(context, host, list, &closure) {
-        let is_empty = lock(&listing.view).len() == 0;
-        let found = find_cached(context, &listing, &verdicts, &closure, wanted)?;
-        return Ok(answer(context, host, found, is_empty.then_some(listing.name)));
+        let decisive = find_cached(context, host, &listing, &verdicts, &closure, wanted)?;
+        let result = decisive.is_some() == wanted;
+        let view = lock(&listing.view);
+        let Some(key) = decisive.as_ref().or(view.first()) else {
+            return Ok(answer(context, host, result, Some(listing.name.clone())));
+        };
+        let item = view.get(key).cloned().map_or(Dynamic::UNIT, Dynamic::from);
+        let count = if decisive.is_some() { 1 } else { view.len() };
+        let evidence = Evidence::of_item(item, result, count, lock(&verdicts).evidence.get(key).cloned());
+        return Ok(answer_with_item(context, host, result, evidence));
     }
-    let (mut found, mut is_empty) = (!wanted, true);
-    for (index, item) in list.write_lock::<Array>().iter_mut().flat_map(|items| items.iter_mut()).enumerate() {
-        is_empty = false;
-        if accepts(context, &closure, item, index)? == wanted {
-            found = wanted;
-            break;
+
+    let name = borrow(host).reading.vacuous.name(list.tag());
+    let mut items = list.write_lock::<Array>().expect("a list that is not cached is an array");
+    let count = items.len();
+    let mut first = None;
+    for (index, item) in items.iter_mut().enumerate() {
+        let result = ask(context, &closure, item, index)?;
+        let inner = borrow(host).evidence.find(&result);
+        if result.as_bool().unwrap_or(false) == wanted {
+            return Ok(answer_with_item(context, host, wanted, Evidence::of_item(item.clone(), wanted, 1, inner)));
         }
+        first.get_or_insert_with(|| Evidence::of_item(item.clone(), !wanted, count, inner));
     }
-    let name = borrow(host).reading.vacuous.name(list.tag()).filter(|_| is_empty);
-    Ok(answer(context, host, found, name))
+    Ok(match first {
+        Some(evidence) => answer_with_item(context, host, !wanted, evidence),
+        None => answer(context, host, !wanted, name),
+    })
+}
+
+fn answer_with_item(context: &NativeCallContext<'_>, host: &Shared, result: bool, evidence: Evidence) -> Dynamic {
+    // The same call may have met an empty list before.
+    drop(answer(context, host, result, None));
+    borrow(host).evidence.attach(result, evidence)
 }
 
 /// The result of `all` or `some`; `empty` is the list if it had no elements.
@@ -186,22 +212,23 @@ fn answer(context: &NativeCallContext<'_>, host: &Shared, answer: bool, empty: O
 /// Evaluates in the order of the list, and no further than for an array.
 fn find_cached(
     context: &NativeCallContext<'_>,
+    host: &Shared,
     listing: &Listing,
     verdicts: &Mutex<Verdicts>,
     closure: &FnPtr,
     wanted: bool,
-) -> Fallible<bool> {
+) -> Fallible<Option<StoredKey>> {
     let known = |verdicts: &Verdicts| match wanted {
         true => lock(verdicts.accepted()).first().cloned(),
         false => verdicts.refused().cloned(),
     };
     let first = known(&lock(verdicts));
     while let Some(member) = next_open(listing, verdicts, first.as_ref()) {
-        if decide(context, verdicts, closure, member)? == wanted {
-            return Ok(wanted);
+        if decide(context, host, verdicts, closure, member)? == wanted {
+            break;
         }
     }
-    Ok(if first.is_some() { wanted } else { !wanted })
+    Ok(known(&lock(verdicts)))
 }
 
 fn map(context: &NativeCallContext<'_>, _: &Shared, args: Args<'_, '_>) -> Fallible<Dynamic> {

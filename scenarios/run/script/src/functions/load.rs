@@ -109,6 +109,7 @@ const CUSTOM_METRIC: Function = Function {
 pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
     engine.register_type_with_name::<LoadHandle>("load");
     fn of<T>(host: &Shared, handle: &LoadHandle, read: impl Fn(&LoadFigures) -> T) -> Option<T> {
+        borrow(host).note_read();
         borrow(host).session.as_ref().and_then(|session| session.load(handle.0)).map(read)
     }
     let (a, b, c, d, e) = (host.clone(), host.clone(), host.clone(), host.clone(), host.clone());

@@ -24,6 +24,7 @@ mod judging;
 mod karpenter;
 mod listing;
 mod load;
+mod logic;
 mod machines;
 mod measure;
 mod metrics;
@@ -34,6 +35,7 @@ mod plans;
 mod portions;
 mod programs;
 mod prose;
+mod quantities;
 mod real_controllers;
 mod render;
 mod requests;
@@ -45,6 +47,7 @@ mod time;
 mod timeouts;
 pub(super) mod traffic;
 mod trials;
+pub(super) mod types;
 mod waiting;
 mod webhooks;
 mod why;
@@ -99,6 +102,7 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
         webhooks::FUNCTIONS,
         waiting::FUNCTIONS,
         objects::FUNCTIONS,
+        quantities::FUNCTIONS,
         controllers::FUNCTIONS,
         real_controllers::FUNCTIONS,
         explain::FUNCTIONS,
@@ -138,6 +142,7 @@ pub(super) fn register(engine: &mut Engine, host: &Shared, main: &str) {
     }
     values::register(engine);
     field_reads::register(engine, host);
+    logic::register_searches(engine, host);
     commands::register_fields(engine, host);
     endings::register(engine);
     api_server::register_fields(engine, host);

@@ -234,5 +234,9 @@ pub(super) fn look<T>(
     let session = session.as_mut().ok_or_else(crate::host::no_cluster)?;
     let kind = kind_of(&kind.to_lowercase(), &session.custom_kinds()).map_err(Problem::of)?;
     session.world_mut().before_reading(kind);
-    Ok(look(reading, session, kind))
+    let found = look(reading, session, kind);
+    if kind == Kind::Secret {
+        host.remember_secrets();
+    }
+    Ok(found)
 }

@@ -6,9 +6,11 @@ use simulation::session::Nanos;
 
 use super::effects::{check_condition, warn_if_dropped};
 use super::{Call, Function, Group, Receiver};
-use crate::drive::{ask, pass_to, pass_until, test_of};
+use crate::drive::pass_to;
 use crate::errors::{Fallible, Problem};
+use crate::host::observations::Observation;
 use crate::host::{Plan, borrow, text};
+use crate::polling::{EmptyLists, poll};
 
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
@@ -90,12 +92,17 @@ fn run_until(call: &Call<'_>) -> Fallible<Dynamic> {
         }
         let deadline = now.saturating_add(call.duration(1)?);
         check_condition(call, &condition);
-        let held = pass_until(call, deadline, test_of(call, &condition), &mut || ask(call, &condition))?;
-        if !held {
-            let problem = Problem::new("the condition of `run_until` did not become true before the timeout");
+        let last = poll(call, &condition, deadline, EmptyLists::Accepted)?;
+        if !last.holds {
+            let late = "the condition of `run_until` did not become true before the timeout";
+            let problem = Problem::new(borrow(call.host).add_observation(late, &last.observation));
+            // A script that expects `false` must not pass because of a value that never existed.
+            if matches!(last.observation, Observation::Missing(_)) {
+                borrow(call.host).effects.warn(call.place(), problem.clone());
+            }
             warn_if_dropped(call, problem.hint("use `expect_within`, or check the result"));
         }
-        return Ok(held.into());
+        return Ok(last.holds.into());
     }
     if call.args.len() > 1 {
         call.closure(0)?;

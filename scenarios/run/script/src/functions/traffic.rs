@@ -90,7 +90,8 @@ const TRAFFIC_REPORT: Function = Function {
         response with an error status is counted as `refused` |\n\
         | `stopped_by` | the number of attempts that reached no pod, by what stopped them: `dns`, `balancer`, \
         `conntrack`, `link`, `pod_network` and `policy` |\n\
-        | `p50`, `p90`, `p99` | percentiles of the time from a request's first attempt to its response, in seconds, or \
+        | `p50`, `p90`, `p95`, `p99` | percentiles of the time from a request's first attempt to its response, \
+        in seconds, or \
         `()` if unknown |\n\
         | `worst_gap`, `worst_gap_at` | the length and the start of the longest period without a response, in seconds. \
         That period may not have ended yet |\n\
@@ -143,6 +144,7 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
 fn flow(host: &Shared, handle: TrafficHandle) -> Option<Flow> {
     let mut host = borrow(host);
     host.note_state_read();
+    host.note_read();
     read_cluster(host.session.as_mut()?, handle).flows().into_iter().nth(handle.number)
 }
 
@@ -227,7 +229,7 @@ fn traffic_report(call: &Call<'_>) -> Fallible<Dynamic> {
     put("by_cause", Dynamic::from(by_cause(flow.tally.lost)));
     let stopped = Obstacle::ALL.into_iter().zip(flow.stopped_by).map(|(by, tries)| (by.as_str().into(), count(tries)));
     put("stopped_by", Dynamic::from(stopped.collect::<Map>()));
-    for (name, parts) in [("p50", 500), ("p90", 900), ("p99", 990)] {
+    for (name, parts) in [("p50", 500), ("p90", 900), ("p95", 950), ("p99", 990)] {
         put(name, seconds(flow.latency.quantile(parts)));
     }
     put("worst_gap", seconds(flow.gap.map(|gap| gap.lasted)));

@@ -8,13 +8,12 @@ use simulation::session::effects::{self, Judged, Record, Request};
 use simulation::target::Selection;
 
 use super::{Host, Plan};
-use crate::effects::{NoEffect, list_intended_lines};
+use crate::effects::{LastRead, NoEffect, list_intended_lines};
 use crate::errors::{Fallible, Place, Problem};
 use crate::notices::SHOWN;
 use crate::outline::Item;
 use crate::reading::calls::find_dropped_tests;
 use crate::reading::due_checks::{Excused, find_due_checks};
-use crate::reading::stale::list_checks_of_copies;
 
 impl Host {
     /// Records something that is judged at the end of the script.
@@ -38,8 +37,24 @@ impl Host {
         }
     }
 
+    /// Notes that the script has got a new value from the cluster.
+    pub fn note_read(&mut self) {
+        let read = if self.is_disturbed() { LastRead::AfterDisturbance } else { LastRead::BeforeDisturbance };
+        self.effects.last_read = self.effects.last_read.max(read);
+    }
+
+    /// Whether a fault, a rollout or a removal of pods has begun.
+    pub fn is_disturbed(&mut self) -> bool {
+        self.session.as_mut().is_some_and(|session| Record::of(session).find_first_disturbance().is_some())
+    }
+
     /// Notes that an expectation has held, and warns if it has checked the state from before a fault or rollout.
     pub fn note_check(&mut self, place: &Place, function: &str) {
+        if self.effects.last_read == LastRead::BeforeDisturbance && self.is_disturbed() {
+            self.effects.blind_check.get_or_insert_with(|| place.clone());
+        } else if self.effects.last_read == LastRead::AfterDisturbance {
+            self.effects.blind_check = None;
+        }
         if self.session.as_mut().is_some_and(effects::note_check) {
             self.warn_of_early_wait(place, function);
         }
@@ -93,7 +108,7 @@ impl Host {
         // After a failure a script may leave early. A lesson shows its results instead.
         if self.page.is_none() && self.checks.failed.is_empty() {
             self.judge_checks();
-            self.judge_copies();
+            self.judge_reads();
         }
         for (place, name) in self.closures.iter().flat_map(|closures| closures.list_uncalled()) {
             let problem = Problem::new(format!("the cluster never called `{name}`"));
@@ -199,19 +214,10 @@ impl Host {
         }
     }
 
-    /// A script that also checks what it has read after a fault compares two states on purpose.
-    fn judge_copies(&mut self) {
-        let Some((program, session)) = self.program.as_ref().zip(self.session.as_mut()) else { return };
-        let Some((file, fault)) = Record::of(session).find_first_disturbance() else { return };
-        let checks = list_checks_of_copies(&program.ast);
-        if **file != *program.main || checks.iter().any(|check| check.read_at >= *fault) {
-            return;
-        }
-        for check in checks.iter().filter(|check| check.line > *fault) {
-            let text =
-                format!("this checks what line {} read before the fault or rollout of line {fault}", check.read_at);
-            let place = Place { file: file.to_string(), line: check.line, column: 0 };
-            self.effects.warn(place, Problem::new(text).hint("a variable keeps what was read once, so read it again"));
-        }
+    fn judge_reads(&mut self) {
+        let Some((place, session)) = self.effects.blind_check.take().zip(self.session.as_mut()) else { return };
+        let Some((file, line)) = Record::of(session).find_first_disturbance() else { return };
+        let text = format!("no check has read the cluster since the fault or rollout of {file}:{line}");
+        self.effects.warn(place, Problem::new(text).hint("a variable keeps what was read once, so read it again"));
     }
 }

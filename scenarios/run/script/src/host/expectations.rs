@@ -5,6 +5,7 @@ use std::sync::Arc;
 use rhai::FnPtr;
 use simulation::session::Nanos;
 
+use super::observations::Observation;
 use crate::errors::Place;
 use crate::reading::Watch;
 use crate::reading::text::Text;
@@ -54,6 +55,8 @@ pub(crate) struct Standing {
     pub checked: bool,
     /// The list that was empty at the last test.
     pub empty: Option<ListName>,
+    /// What the last test has found.
+    pub observation: Observation,
 }
 
 /// The undecided expectations about a cluster.
@@ -70,7 +73,19 @@ pub(crate) struct Expectations {
 
 impl Standing {
     pub fn new(sort: Sort, condition: FnPtr, message: String, place: Place, test: Test, since: Nanos) -> Self {
-        Standing { sort, condition, message, place, test, text: None, since, watch: None, checked: false, empty: None }
+        Standing {
+            sort,
+            condition,
+            message,
+            place,
+            test,
+            text: None,
+            since,
+            watch: None,
+            checked: false,
+            empty: None,
+            observation: Observation::Unexplained,
+        }
     }
 
     pub fn deadline(&self) -> Nanos {

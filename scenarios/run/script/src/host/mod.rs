@@ -5,14 +5,19 @@
 //!
 //! * `expectations` – those that are not decided yet; `notices` – remarks on commands that have ended.
 //! * `effects`, `commands` – whether what the script has asked for took effect.
+//! * `attempts` – commands that a wait repeats; `observations` – what a condition has found.
+//! * `first_failure` – stops the script for the shell.
 //! * `page_forks` – the parts of a page that run in a copy; `clusters` – those that a command has ended.
 //! * `text` – the file with the current call; `standstill` – stops loops that wait without letting time pass.
 
+mod attempts;
 pub(super) mod clusters;
 mod commands;
 mod effects;
 pub(super) mod expectations;
+pub(super) mod first_failure;
 mod notices;
+pub(super) mod observations;
 mod page_forks;
 pub(super) mod standstill;
 pub(super) mod text;
@@ -35,11 +40,15 @@ use wavetank_engine::custom::{MessageKind, ScriptMessage};
 use wavetank_engine::kernel::Instant;
 use wavetank_reports::{Theme, series};
 
+use self::attempts::{Attempt, Postponed};
 use self::expectations::Expectations;
+use self::first_failure::FirstFailure;
 use crate::chaos::ChaosFault;
 use crate::closures::{Closures, Program};
 use crate::effects::Effects;
 use crate::errors::{Fallible, Place, Problem, Report};
+use crate::evidence::RecentEvidence;
+use crate::evidence::secrets::KnownSecrets;
 use crate::fields::Fields;
 use crate::imports::lock;
 use crate::interrupt;
@@ -69,6 +78,14 @@ pub(super) struct Host {
     pub refused: crate::page::Refused,
     pub checks: Checks,
     pub standing: Expectations,
+    pub evidence: RecentEvidence,
+    secrets: KnownSecrets,
+    /// The conditions that are being evaluated, one nested in the other.
+    attempts: Vec<Attempt>,
+    /// Whether the latest error comes from a scheduled closure, or from the condition of a guard.
+    pub has_error_elsewhere: bool,
+    /// `None` unless the script is to stop at its first failure.
+    pub first_failure: Option<FirstFailure>,
     /// Plans by time; those of the same instant in the order in which they were made.
     pub schedule: BTreeMap<(Nanos, u64), Plan>,
     pub scheduled: u64,
@@ -263,6 +280,11 @@ impl Host {
             refused: Default::default(),
             checks: Checks::default(),
             standing: Expectations::default(),
+            evidence: RecentEvidence::default(),
+            secrets: KnownSecrets::default(),
+            attempts: Vec::new(),
+            has_error_elsewhere: false,
+            first_failure: None,
             schedule: BTreeMap::new(),
             scheduled: 0,
             faults: BTreeMap::new(),
@@ -368,6 +390,8 @@ impl Host {
     pub fn begin_command(&mut self, shown: &str, process: Option<ProcessId>) {
         let index = self.typed.begin(shown, process);
         self.add_to_outline(Item::Command(index));
+        self.add_to_attempt(index);
+        self.remember_secrets();
     }
 
     /// Adds to the transcript, now.
@@ -375,17 +399,11 @@ impl Host {
         if kind == Kind::Fault {
             self.add_to_outline(Item::Action(text.to_owned()));
         }
-        self.say_at(self.now(), kind, text)
+        self.say_at(self.now(), kind, text, matches!(kind, Kind::Command | Kind::Output | Kind::Wait))
     }
 
-    fn say_at(&mut self, at: Nanos, kind: Kind, text: &str) -> Fallible<()> {
-        if self.transcript.text().len().saturating_add(text.len()) > self.options.limits.output {
-            return Err(self.too_much_output().fatal());
-        }
-        for line in self.transcript.push(at, kind, &hide_controls(text)) {
-            self.watcher.line(&line);
-        }
-        Ok(())
+    fn say_at(&mut self, at: Nanos, kind: Kind, text: &str, is_foreground: bool) -> Fallible<()> {
+        self.report(Postponed::Line { at, kind, text: hide_controls(text) }, is_foreground)
     }
 
     /// Prints a summary of all traffic, at the end of a run.
@@ -443,9 +461,9 @@ impl Host {
             let lines = if self.page.is_some() { readable(&lines) } else { lines.as_str().into() };
             self.typed.printed(chunk.process, &lines);
             for line in lines.lines() {
-                self.say_at(chunk.at, Kind::Output, &format!("{prefix}{line}"))?;
+                self.say_at(chunk.at, Kind::Output, &format!("{prefix}{line}"), prefix.is_empty())?;
                 if prefix.is_empty() {
-                    self.explain_printed_notice(chunk.process, line);
+                    self.explain_printed_notice(chunk.process, line)?;
                 }
             }
         }
@@ -490,7 +508,7 @@ impl Host {
         let zero = self.session.as_ref().map_or(Instant::START, Session::zero);
         let (at, by) = (message.at.since(zero).as_nanos(), message.by);
         let (about, error) = match message.what {
-            MessageKind::Line(line) => return self.say_at(at, Kind::Output, &format!("[{by}] {line}")),
+            MessageKind::Line(line) => return self.say_at(at, Kind::Output, &format!("[{by}] {line}"), false),
             MessageKind::Failed(about, error) => (about, error),
         };
         let doing = if about.is_empty() { String::new() } else { format!(" at {about}") };
@@ -502,7 +520,7 @@ impl Host {
         let text = format!("{by}{doing}: {} ({}:{})", error.message, place.file, place.line);
         if !error.bug {
             self.warnings.push(format!("{text}; it is retried with back-off, and reported only once"));
-            return self.say_at(at, Kind::Output, &format!("{text}; it will be retried"));
+            return self.say_at(at, Kind::Output, &format!("{text}; it will be retried"), false);
         }
         let problem = Problem {
             message: error.message.to_string(),
@@ -523,7 +541,7 @@ impl Host {
         self.typed.printed(id, &rest);
         match rest.is_empty() {
             true => Ok(()),
-            false => self.say(Kind::Output, &format!("{prefix}{rest}")),
+            false => self.say_at(self.now(), Kind::Output, &format!("{prefix}{rest}"), prefix.is_empty()),
         }
     }
 

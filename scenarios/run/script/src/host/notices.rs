@@ -5,7 +5,8 @@ use simulation::session::{Exit, ProcessId, Session};
 use simulation::transcript::{Kind as Line, Meaning};
 use wavetank_engine::objects::Kind;
 
-use super::{Host, hide_controls};
+use super::attempts::Postponed;
+use super::{Host, Process, hide_controls};
 use crate::closures::Program;
 use crate::errors::{Fallible, Place, Problem};
 use crate::imports::lock;
@@ -35,20 +36,20 @@ impl Host {
 
     /// Marks the last line of a script's transcript if a program has reported it as a notice. A page keeps the notices
     /// with the outcome of their command.
-    pub(super) fn explain_printed_notice(&mut self, process: ProcessId, line: &str) {
+    pub(super) fn explain_printed_notice(&mut self, process: ProcessId, line: &str) -> Fallible<()> {
         let notices = self.processes.get(&process).map_or(&[][..], |known| &known.facts.notices);
         if self.page.is_none()
             && notices.iter().any(|notice| notice.text.trim_end() == line)
             && let Some(text) = line.strip_prefix("wavetank: ")
         {
-            self.transcript.explain_last_entry(Meaning::Caveat(hide_controls(text)));
+            self.report(Postponed::Meaning(Meaning::Caveat(hide_controls(text))), true)?;
         }
+        Ok(())
     }
 
     fn say_with_meaning(&mut self, kind: Line, text: &str, meaning: Meaning) -> Fallible<()> {
         self.say(kind, text)?;
-        self.transcript.explain_last_entry(meaning);
-        Ok(())
+        self.report(Postponed::Meaning(meaning), false)
     }
 
     /// Adds the notices about a process that has ended.
@@ -64,15 +65,35 @@ impl Host {
         for path in saved {
             self.say_remark(&prefix, &format!("{path} is written to {SAVED}{path} in the folder of the run's files"))?;
         }
+        self.report(
+            Postponed::Verdict { process: Some(process), command, exit: exit.clone(), place },
+            prefix.is_empty(),
+        )
+    }
+
+    /// The same for a command without a process.
+    pub fn command_ended(&mut self, command: String, exit: &Exit, place: Place) -> Fallible<()> {
+        self.report(Postponed::Verdict { process: None, command, exit: exit.clone(), place }, true)
+    }
+
+    pub(super) fn judge_exit(
+        &mut self,
+        process: Option<ProcessId>,
+        command: &str,
+        exit: &Exit,
+        place: Place,
+    ) -> Fallible<()> {
+        let Some(process) = process else { return self.report_failure("", command, exit, place) };
         if let Some(namespace) = failed::empty_namespace(&exit.stderr) {
             self.check_namespace(namespace, &self.in_source(place.clone()))?;
         }
-        self.check_command(process, &command, exit, &place);
-        self.command_ended(&prefix, &command, exit, place)
+        self.check_command(process, command, exit, &place);
+        let prefix = self.processes.get(&process).map_or(String::new(), Process::prefix);
+        self.report_failure(&prefix, command, exit, place)
     }
 
     /// Adds a notice about a command that has failed unexpectedly.
-    pub fn command_ended(&mut self, prefix: &str, command: &str, exit: &Exit, place: Place) -> Fallible<()> {
+    fn report_failure(&mut self, prefix: &str, command: &str, exit: &Exit, place: Place) -> Fallible<()> {
         if !failed::failed(command, exit) || self.expects_failure(&exit.stderr, &place) {
             return Ok(());
         }

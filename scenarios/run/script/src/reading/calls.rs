@@ -125,7 +125,7 @@ fn visit_statements(statements: &[Stmt], is_last_used: bool, visit: &mut dyn FnM
 }
 
 /// The call that gives a statement its value.
-pub(super) fn read_last_call(statement: &Stmt) -> Option<(&FnCallExpr, Position)> {
+fn read_last_call(statement: &Stmt) -> Option<(&FnCallExpr, Position)> {
     let Stmt::Expr(expression) = statement else { return read_call(&ASTNode::Stmt(statement)) };
     let mut last = &**expression;
     while let Expr::Dot(link, ..) = last {

@@ -24,7 +24,7 @@ pub(super) enum Effects {
 const READERS: [&str; 4] = ["pods", "nodes", "list", "get"];
 
 /// Functions of the language that change nothing, not even what they are called on.
-const HARMLESS: [&str; 29] = [
+const HARMLESS: [&str; 30] = [
     "abs",
     "contains",
     "curry",
@@ -40,6 +40,7 @@ const HARMLESS: [&str; 29] = [
     "min",
     "parse_float",
     "parse_int",
+    "quantity",
     "setting",
     "sign",
     "starts_with",

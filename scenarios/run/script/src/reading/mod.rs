@@ -5,7 +5,7 @@
 //!
 //! * `view` – lists that are kept up to date, and the results of predicates for their members.
 //! * `chains`, `effects`, `predicate` – static analysis: where no array is needed, which functions have side effects.
-//! * `calls`, `due_checks`, `stale` – static analysis for the record of effects.
+//! * `calls`, `due_checks` – static analysis for the record of effects.
 //! * `text` – the parsed files of a script.
 //! * `vacuous` – conditions that hold only because a list is empty.
 //! * `standstill` – loops that wait without letting virtual time pass.
@@ -17,7 +17,6 @@ pub(super) mod effects;
 mod predicate;
 #[cfg(test)]
 mod script_tests;
-pub(super) mod stale;
 pub(super) mod standstill;
 pub(super) mod text;
 pub(super) mod vacuous;

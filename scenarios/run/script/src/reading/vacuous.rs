@@ -56,13 +56,16 @@ impl ListName {
         ListName { list: self.list.clone(), filtered: true }
     }
 
+    pub fn describe_lack(&self) -> String {
+        format!("there are no {}{}", self.list.0, if self.filtered { " that pass the filter" } else { "" })
+    }
+
     /// Why an expectation with this message did not hold.
     pub fn reason(&self, message: &str) -> String {
-        let (what, call) = &*self.list;
-        let (which, filter) = if self.filtered { (" that pass the filter", ".filter(…)") } else { ("", "") };
-        format!(
-            "there are no {what}{which}, so \"{message}\" was not checked; to expect none, write {call}{filter}.len() == 0"
-        )
+        let call = &self.list.1;
+        let lack = self.describe_lack();
+        let filter = if self.filtered { ".filter(…)" } else { "" };
+        format!("{lack}, so \"{message}\" was not checked; to expect none, write {call}{filter}.len() == 0")
     }
 }
 

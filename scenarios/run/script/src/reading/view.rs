@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use simulation::session::stored::StoredKey;
 
 use super::predicate::Predicate;
+use crate::evidence::Evidence;
 use crate::object::Object;
 use crate::work;
 
@@ -40,6 +41,8 @@ pub(crate) struct Verdicts {
     open: BTreeSet<StoredKey>,
     refused: BTreeSet<StoredKey>,
     accepted: SharedView,
+    /// Why the predicate has had its result for each member.
+    pub evidence: BTreeMap<StoredKey, Arc<Evidence>>,
 }
 
 impl View {
@@ -129,6 +132,7 @@ impl Verdicts {
             None => {
                 let gone: Vec<StoredKey> = lock(&self.accepted).objects.keys().cloned().collect();
                 self.refused.clear();
+                self.evidence.clear();
                 self.open.clear();
                 gone.iter().chain(view.objects.keys()).for_each(|key| self.reopen(key, view));
             }
@@ -139,6 +143,7 @@ impl Verdicts {
     fn reopen(&mut self, key: &StoredKey, view: &View) {
         work::count(|work| work.members += 1);
         self.refused.remove(key);
+        self.evidence.remove(key);
         lock(&self.accepted).remove(key);
         match view.objects.contains_key(key) {
             true => drop(self.open.insert(key.clone())),

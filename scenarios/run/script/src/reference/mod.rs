@@ -11,7 +11,7 @@ use std::fmt::Write;
 use simulation::spec::keys::{self, Key};
 use simulation::spec::network::{DNS, NETWORK};
 
-use crate::functions::{self, Function, Group};
+use crate::functions::{self, Function, Group, types};
 use crate::{closures, limits, object};
 
 const INTRODUCTION: &str = include_str!("introduction.md");
@@ -68,9 +68,9 @@ const CHAPTERS: [Chapter; 18] = [
     of_group("etcd", Group::Etcd),
     of_group("Virtual time", Group::Time),
     of_group("Waiting for a state", Group::Waiting),
-    of_group("Reading objects", Group::Objects),
+    Chapter { names: "quantity", ..of_group("Reading objects", Group::Objects) },
     named("Explanations and metrics", "why explain measure placement"),
-    of_group("Expectations", Group::Checks),
+    Chapter { text: include_str!("waiting.md"), ..of_group("Expectations", Group::Checks) },
     named("Load and traffic", "traffic calls traffic_report demand external_metric custom_metric load"),
     Chapter { text: include_str!("faults.md"), ..named("Faults", "end during chaos resilience") },
     named(
@@ -122,6 +122,12 @@ pub fn markdown() -> String {
     format!("{INTRODUCTION}{}{}{}{appendix}\n{OLDER_SPELLINGS}", contents(), chapters.concat(), bounds())
 }
 
+/// The entry of one function as Markdown.
+#[doc(hidden)]
+pub fn describe_function(name: &str) -> Option<String> {
+    Some(entry(functions::all().find(|function| function.name == name)?).trim_start().to_owned())
+}
+
 /// The definition file from which Rhai's language server completes names and shows their documentation.
 #[doc(hidden)]
 pub fn definitions() -> String {
@@ -134,11 +140,12 @@ pub fn definitions() -> String {
         for count in arity.clone() {
             let named = signatures.iter().map(|it| list_parameters(it)).find(|names| names.len() == count);
             let names = named.unwrap_or_else(|| vec![String::new(); count]);
-            let parameters = (1..).zip(names).map(|(place, name)| match name.as_str() {
+            let parameters = (1..).zip(names).map(|(place, parameter)| match parameter.as_str() {
                 "" => format!("value_{place}: ?"),
-                _ => format!("{name}: ?"),
+                _ => format!("{parameter}: {}", types::find_parameter_type(name, &parameter)),
             });
-            let _ = writeln!(out, "\n{comment}fn {name}({}) -> ?;", parameters.collect::<Vec<_>>().join(", "));
+            let result = types::find_result_type(name);
+            let _ = writeln!(out, "\n{comment}fn {name}({}) -> {result};", parameters.collect::<Vec<_>>().join(", "));
         }
     }
     out

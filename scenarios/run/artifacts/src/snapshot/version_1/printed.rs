@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use script::Run;
+use script::outline::Attempted;
 use simulation::history::mask;
 
 use super::{Typed, typed};
@@ -27,7 +28,14 @@ impl Printed {
     pub fn of(run: &Run) -> Self {
         let mut count: BTreeMap<String, usize> = BTreeMap::new();
         let mut known = BTreeMap::new();
-        for (all, command) in typed(run.transcript.text()).into_iter().zip(&run.commands) {
+        let attempts = &run.outline.attempts;
+        let shown = (0..run.commands.len()).filter(|index| attempts.get(index) != Some(&Attempted::Earlier));
+        for (all, index) in typed(run.transcript.text()).into_iter().zip(shown) {
+            // The old transcript has every attempt of a wait, and this one has only the last.
+            if attempts.contains_key(&index) {
+                continue;
+            }
+            let command = &run.commands[index];
             let mut lines = command.output.lines().map(str::trim_end).peekable();
             let own = all.output.iter().map(|line| lines.next_if_eq(&line.trim_end()).is_some()).collect();
             let mut shapes = BTreeMap::new();

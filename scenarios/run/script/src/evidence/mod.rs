@@ -1,0 +1,152 @@
+//! Why a condition is true or false, for the message of a failed expectation.
+//!
+//! The result of `lost == 0` carries the number of its [`Evidence`] in Rhai's tag, which follows a value through
+//! variables and calls. So a message has the comparison that decided, and never one that was merely the latest.
+//!
+//! * `code` – an expression as text; `missing` – errors that mean "not yet"; `secrets` – values that stay hidden.
+
+pub(crate) mod code;
+pub(crate) mod missing;
+pub(crate) mod secrets;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use import::SecretMask;
+use rhai::{Array, Dynamic, ImmutableString, Map};
+
+use crate::object::Object;
+use crate::reading::vacuous::Tag;
+
+/// Between the tags that scripts may set themselves, and the tags of lists.
+const TAGS: std::ops::Range<Tag> = Tag::MAX / 4..Tag::MAX / 2;
+/// Older results lose their evidence, because the operands may be large.
+const MAX_KEPT: usize = 64;
+/// A longer text is cut in a message. [characters]
+const MAX_TEXT: usize = 200;
+/// Limit on the items of a list or map, and on the parts of a condition, in a message.
+const MAX_ITEMS: usize = 5;
+const MAX_DEPTH: usize = 3;
+
+#[derive(Debug)]
+pub(crate) enum Evidence {
+    /// `users.lost == 0 is false: 37 == 0`
+    Comparison { code: ImmutableString, result: bool, operator: ImmutableString, operands: [Dynamic; 2] },
+    /// `"slow".contains("fast") is false`
+    Search { method: &'static str, result: bool, operands: [Dynamic; 2] },
+    /// `pod.ready is false`
+    Flag { code: ImmutableString, result: bool },
+    /// The item that has decided `all` or `some`. If all items have decided together, this is the first of `count`.
+    Item { item: Dynamic, result: bool, count: usize, inner: Option<Arc<Evidence>> },
+    /// The parts of `&&` or `||`, if no single part has decided.
+    Parts(Vec<Arc<Evidence>>),
+}
+
+/// The evidence of the latest results.
+#[derive(Default)]
+pub(crate) struct RecentEvidence(VecDeque<(Tag, Arc<Evidence>)>);
+
+impl RecentEvidence {
+    /// The result as a value of the script.
+    pub fn attach(&mut self, result: bool, evidence: impl Into<Arc<Evidence>>) -> Dynamic {
+        let next = self.0.back().map(|(last, _)| last + 1);
+        let tag = next.filter(|tag| TAGS.contains(tag)).unwrap_or(TAGS.start);
+        if self.0.len() == MAX_KEPT {
+            self.0.pop_front();
+        }
+        self.0.push_back((tag, evidence.into()));
+
+        let mut value = Dynamic::from(result);
+        value.set_tag(tag);
+        value
+    }
+
+    pub fn find(&self, value: &Dynamic) -> Option<Arc<Evidence>> {
+        self.0.iter().rfind(|(tag, _)| *tag == value.tag()).map(|(_, evidence)| evidence.clone())
+    }
+}
+
+impl Evidence {
+    /// A loop such as `ok = ok && …` must not nest its parts without end.
+    pub fn join(parts: Vec<Arc<Evidence>>) -> Evidence {
+        let mut flat = Vec::new();
+        for part in parts {
+            match &*part {
+                Evidence::Parts(inner) => flat.extend(inner.iter().cloned()),
+                _ => flat.push(part),
+            }
+        }
+        flat.truncate(MAX_ITEMS);
+        Evidence::Parts(flat)
+    }
+
+    /// How many items are nested.
+    fn measure_depth(&self) -> usize {
+        match self {
+            Evidence::Item { inner: Some(inner), .. } => 1 + inner.measure_depth(),
+            Evidence::Parts(parts) => parts.iter().map(|part| part.measure_depth()).max().unwrap_or(0),
+            _ => 0,
+        }
+    }
+
+    pub fn of_item(item: Dynamic, result: bool, count: usize, inner: Option<Arc<Evidence>>) -> Evidence {
+        Evidence::Item { item, result, count, inner: inner.filter(|inner| inner.measure_depth() < MAX_DEPTH) }
+    }
+
+    pub fn describe(&self, mask: &SecretMask) -> String {
+        let show = |value| show_value(value, mask, 0);
+        match self {
+            Evidence::Comparison { code, result, operator, operands: [left, right] } => {
+                let values = format!("{} {operator} {}", show(left), show(right));
+                if *code == values { format!("{code} is {result}") } else { format!("{code} is {result}: {values}") }
+            }
+            Evidence::Search { method, result, operands: [text, part] } => {
+                format!("{}.{method}({}) is {result}", show(text), show(part))
+            }
+            Evidence::Flag { code, result } => format!("{code} is {result}"),
+            Evidence::Item { item, result, count, inner } => {
+                let why = inner.as_ref().map_or(format!("the closure is {result}"), |inner| inner.describe(mask));
+                let all = if *count > 1 { format!("{result} for all {count} items; ") } else { String::new() };
+                format!("{all}for {}, {why}", show(item))
+            }
+            Evidence::Parts(parts) => Vec::from_iter(parts.iter().map(|part| part.describe(mask))).join("; "),
+        }
+    }
+}
+
+/// A value as a script would write it. An object of the cluster is only named.
+fn show_value(value: &Dynamic, mask: &SecretMask, depth: usize) -> String {
+    if let Some(object) = value.read_lock::<Object>() {
+        return format!("{}/{}", object.json()["kind"].as_str().unwrap_or("object").to_lowercase(), object.name());
+    }
+    if let Some(text) = value.read_lock::<ImmutableString>() {
+        return format!("{:?}", shorten(&hide_in_value(&text, mask)));
+    }
+    if let Some(items) = value.read_lock::<Array>() {
+        return format!("[{}]", join_items(items.iter().map(|item| show_value(item, mask, depth + 1)), depth));
+    }
+    if let Some(map) = value.read_lock::<Map>() {
+        let entries = map.iter().map(|(key, item)| format!("{key}: {}", show_value(item, mask, depth + 1)));
+        return format!("#{{{}}}", join_items(entries, depth));
+    }
+    if value.is_unit() { "()".to_owned() } else { shorten(&value.to_string()) }
+}
+
+/// The mask hides a value of one or two characters only if that is the whole text, and commands add a line break.
+pub(crate) fn hide_in_value(text: &str, mask: &SecretMask) -> String {
+    let (content, end) = text.split_at(text.trim_end().len());
+    mask.hide(content) + end
+}
+
+fn join_items(items: impl ExactSizeIterator<Item = String>, depth: usize) -> String {
+    let count = items.len();
+    let mut shown = Vec::from_iter(items.take(if depth < MAX_DEPTH { MAX_ITEMS } else { 0 }));
+    if shown.len() < count {
+        shown.push(format!("… {} more", count - shown.len()));
+    }
+    shorten(&shown.join(", "))
+}
+
+pub(crate) fn shorten(text: &str) -> String {
+    text.char_indices().nth(MAX_TEXT).map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+}

@@ -1,0 +1,69 @@
+//! The types of parameters and results in the definition file for editors. `?` stands for several types.
+//!
+//! Each script that a test of this package runs checks the types of its results.
+
+/// Each type with the names of its parameters.
+const PARAMETERS: [(&str, &str); 4] = [
+    (
+        "String",
+        "command component container delay directory duration how image kind latency length message namespace offset \
+         outcome output path peer_url probe state stdin time timeout unit url when window",
+    ),
+    ("Map", "map"),
+    ("FnPtr", "action closure"),
+    ("int", "exit_code id status"),
+];
+
+/// Each type with the functions that return it.
+const RESULTS: [(&str, &str); 7] = [
+    ("bool", "expect expect_eq expect_match expect_within"),
+    ("float", "quantity seconds"),
+    ("String", "now"),
+    ("Array", "list nodes paths pods shuffled workloads"),
+    (
+        "Map",
+        "account apply apply_change curl differences etcdctl etcdctl_for etcdutl kubectl kubectl_for metrics shell \
+         traffic_report",
+    ),
+    ("()", "always at eventually mark never note run_for snapshot snapshot_trace within"),
+    (
+        "Fault",
+        "chaos clock_skew crash cut disk during fail_requests full_disk hang health node_pressure packet_loss \
+         partition pod_network_down registry_down registry_lacks registry_limited registry_slow shutdown slow_cpu \
+         slow_link terminate watch_delay watch_drop webhook_down webhook_slow",
+    ),
+];
+
+pub(crate) fn find_parameter_type(function: &str, parameter: &str) -> &'static str {
+    match (function, parameter) {
+        ("expect", "condition") => "bool",
+        (_, "condition") | ("during", "fault") => "FnPtr",
+        // Its fields may be YAML text too.
+        ("expect_match", "options") => "?",
+        (_, "options") => "Map",
+        _ => look_up(&PARAMETERS, parameter),
+    }
+}
+
+pub(crate) fn find_result_type(function: &str) -> &'static str {
+    look_up(&RESULTS, function)
+}
+
+fn look_up(table: &[(&'static str, &str)], name: &str) -> &'static str {
+    table.iter().find(|(_, names)| names.split_whitespace().any(|it| it == name)).map_or("?", |(own, _)| own)
+}
+
+#[cfg(test)]
+pub(super) fn check_result(function: &str, result: &rhai::Dynamic) {
+    let fits = match find_result_type(function) {
+        "bool" => result.is_bool(),
+        "float" => result.is_float(),
+        "String" => result.is_string(),
+        "Array" => result.is_array() || result.is::<super::listing::Listing>(),
+        "Map" => result.is_map(),
+        "()" => result.is_unit(),
+        "Fault" => result.is::<crate::host::FaultHandle>(),
+        _ => true,
+    };
+    assert!(fits, "`{function}` has returned {}", result.type_name());
+}

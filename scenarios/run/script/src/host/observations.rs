@@ -1,0 +1,67 @@
+//! What the last evaluation of a condition has found, and its words in a failure.
+
+use std::sync::Arc;
+
+use import::SecretMask;
+use rhai::{Dynamic, EvalAltResult};
+
+use super::Host;
+use crate::diagnosis::explain;
+use crate::evidence::Evidence;
+use crate::evidence::missing::describe_missing;
+use crate::imports::lock;
+use crate::reading::vacuous::ListName;
+
+#[derive(Default)]
+pub(crate) enum Observation {
+    #[default]
+    Unexplained,
+    Values(Arc<Evidence>),
+    /// The list that `all` or `some` was called on has no items.
+    NoItems(ListName),
+    /// The error of reading a value that does not exist.
+    Missing(Box<EvalAltResult>),
+    /// The condition has returned `()`.
+    NoResult,
+}
+
+impl Host {
+    /// What is known about the result of a condition.
+    pub fn observe(&self, result: &Dynamic) -> Observation {
+        match self.evidence.find(result) {
+            Some(evidence) => Observation::Values(evidence),
+            None => self.reading.vacuous.name(result.tag()).map_or(Observation::Unexplained, Observation::NoItems),
+        }
+    }
+
+    pub fn describe(&mut self, observation: &Observation) -> Option<String> {
+        let text = match observation {
+            Observation::Unexplained => return None,
+            Observation::Values(evidence) => evidence.describe(self.make_mask()),
+            Observation::NoItems(list) => list.describe_lack(),
+            Observation::NoResult => "the condition gives (), so the field that it reads does not exist".to_owned(),
+            Observation::Missing(error) => {
+                let program = self.program.as_ref()?;
+                describe_missing(error, &explain(error, &program.main, &lock(&program.texts), &program.names))
+            }
+        };
+        Some(self.make_mask().hide(&text))
+    }
+
+    /// `not within 30s`, followed by what was found.
+    pub fn add_observation(&mut self, text: &str, observation: &Observation) -> String {
+        self.describe(observation).map_or_else(|| text.to_owned(), |found| format!("{text}: {found}"))
+    }
+
+    /// Call this whenever the script may learn the value of a Secret.
+    pub fn remember_secrets(&mut self) {
+        if let Some(session) = &self.session {
+            self.secrets.catch_up(session);
+        }
+    }
+
+    pub fn make_mask(&mut self) -> &SecretMask {
+        self.remember_secrets();
+        self.secrets.make_mask()
+    }
+}

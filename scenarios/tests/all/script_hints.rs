@@ -1,0 +1,98 @@
+//! The code that a hint tells the author of a script to write does run.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use regex::Regex;
+use script::{Options, Run, Script, Unwatched};
+
+/// Has the objects and variables that hints use as examples.
+const BEFORE: &str = r#"cluster(#{ nodes: 3, etcd: 3, metrics_server: true });
+    kubectl("create deployment web --image=nginx:1.27"); kubectl("expose deployment web --port=80"); run_for("5s");
+    let condition = true; let found = 1; let expected = 1; let x = (); let name = "a"; let value = 1;
+"#;
+
+/// A mistake, the code in its hint, and the mistake as the hint corrects it.
+const CORRECTIONS: [[&str; 3]; 16] = [
+    ["pods()[0].spec.initContainers[0].name", "?.get(0)", "pods()[0].spec.initContainers?.get(0)?.name"],
+    ["list(\"jobs\")[0].name", ".get(0)", "list(\"jobs\").get(0)?.name"],
+    ["x.name", "?.name", "x?.name"],
+    ["x.name", "x != ()", "x != () && x.name == \"a\""],
+    ["x * 2", "(x ?? 0)", "(x ?? 0) * 2"],
+    ["for item in x {}", "?? []", "for item in x ?? [] {}"],
+    ["for key in pods()[0].labels {}", ".keys()", "for key in pods()[0].labels.keys() {}"],
+    ["let t = traffic(\"service/web\"); t.lost / t.sent", ".lost_share", "traffic(\"service/web\").lost_share"],
+    ["var a = 1", "let", "let a = 1"],
+    ["print('web')", "\"web\"", "print(\"web\")"],
+    ["if found = 1 {}", "==", "if found == 1 {}"],
+    ["print(pods)", "pods(", "print(pods())"],
+    ["let a = [1]; a.map(|b| a.len())", "let copy = a;", "let a = [1]; let copy = a; copy.map(|b| a.len())"],
+    ["assert(condition)", "expect(condition, \"message\")", "expect(condition, \"message\")"],
+    ["drain(\"worker-1\")", "kubectl(\"drain ", "kubectl(\"drain worker-1\")"],
+    ["apply(\"app.yaml\")", "kubectl(\"apply -f app.yaml\")", "kubectl(\"apply -f app.yaml\")"],
+];
+
+fn run(code: &str) -> Run {
+    let text = if code.starts_with("cluster(") { code.to_owned() } else { format!("{BEFORE}{code}") };
+    let script = Script { name: "x.rhai".into(), folder: ".".into(), text };
+    script::run(&script, &Options::default(), Box::new(Unwatched))
+}
+
+fn list_errors(code: &str) -> String {
+    run(code).reports.iter().map(|report| report.render(false)).collect()
+}
+
+#[test]
+fn the_hint_for_a_mistake_in_the_language_corrects_the_mistake() {
+    for [mistake, advice, corrected] in CORRECTIONS {
+        let reports = run(mistake).reports;
+        assert!(reports[0].hint.as_ref().is_some_and(|hint| hint.contains(advice)), "{reports:?}");
+        assert!(corrected.contains(advice));
+        assert_eq!(list_errors(corrected), "");
+    }
+}
+
+fn read_sources(folder: &Path) -> String {
+    let mut text = String::new();
+    for entry in folder.read_dir().unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            text += &read_sources(&path);
+        } else if path.extension().is_some_and(|ending| ending == "rs") {
+            text += &std::fs::read_to_string(path).unwrap();
+        }
+    }
+    text
+}
+
+/// The text up to the parenthesis that closes the first one.
+fn cut_call(text: &str) -> Option<&str> {
+    let mut calls = text.match_indices(')').map(|(end, _)| &text[..=end]);
+    calls.find(|call| call.matches('(').count() == call.matches(')').count())
+}
+
+#[test]
+fn every_whole_call_in_a_hint_runs() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let sources = ["run/script/src", "run/simulation/src"].map(|folder| read_sources(&root.join(folder))).concat();
+    let hint = Regex::new(r#"hint(?:\(| =)\s*(?:format!\(\s*)?"((?s:\\.|[^"\\])*)""#).unwrap();
+    let start = Regex::new(r"(?:^|[ `])(\w+)\(").unwrap();
+    let gap = Regex::new(r"…|NAME|\{[\w:?]*\}").unwrap();
+
+    let mut calls = BTreeSet::new();
+    for found in hint.captures_iter(&sources) {
+        let text = found[1].replace("\\\"", "\"").replace("\\\n", "");
+        let text = text.replace("|| …,", "|| true,").replace("|| …)", "|| crash(\"etcd-0\"))");
+        let text = text.replace("{{", "{").replace("}}", "}");
+        for name in start.captures_iter(&text).map(|it| it.get(1).unwrap()) {
+            if script::functions::all().any(|function| function.name == name.as_str()) {
+                calls.extend(cut_call(&text[name.start()..]).filter(|call| !gap.is_match(call)).map(str::to_owned));
+            }
+        }
+    }
+    // These need the author's own program or files.
+    calls.retain(|call| !call.starts_with("real_controller(") && !call.starts_with("apply_change("));
+    assert!(calls.len() > 20, "{calls:?}");
+    let errors = String::from_iter(calls.iter().map(|call| list_errors(call)));
+    assert!(errors.is_empty(), "{errors}");
+}
