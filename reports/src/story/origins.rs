@@ -126,7 +126,7 @@ impl Origins {
             What::FaultBegan { fault } => Origin::Fault(fault.clone()),
             What::Input { text } => Origin::Input(text.clone()),
             // Their cause is only the last of many writes or requests.
-            What::Etcd(EtcdNote::NoSpace { .. }) | What::Ended { how: Ending::OutOfMemory } => return None,
+            What::Etcd(EtcdNote::NoSpace) | What::Ended { how: Ending::OutOfMemory } => return None,
             What::Reconcile if self.reads_several_commands(record) => return None,
             _ => {
                 let later = self.stretches.partition_point(|(first, _)| *first <= record.cause.0);

@@ -28,6 +28,7 @@ fn a_failure_has_the_values_that_decided() {
         expect(web.replicas > 5 || web.name.starts_with("db") || "tier" in web.labels, "no part");
         expect(!(web.ready_replicas > 0), "a negation");
         expect(get("deployment/web") == (), "absence");
+        expect(pods()[0].spec == pods()[1].spec, "large maps");
         let early = web.replicas == 7;
         let late = web.replicas == 8;
         expect(early, "not the latest comparison");
@@ -57,7 +58,9 @@ fn values_of_secrets_stay_hidden() {
         expect(kubectl("exec deployment/web -- printenv PASSWORD").stdout == "", "decoded");
         expect(kubectl("exec deployment/web -- printenv PIN").stdout == "", "short");
         expect_eq(secret.data.pin, secret.data.password);
-        expect_match(secret, #{ data: #{ password: "" } });"#;
+        expect_match(secret, #{ data: #{ password: "" } });
+        expect(secret.data.password != "Y29ycmVjdC1ob3JzZq==", "nearly");
+        parse_int(secret.data.password);"#;
     insta::assert_snapshot!(list_results("secrets", script));
 }
 
@@ -75,6 +78,11 @@ fn a_missing_value_is_awaited_and_named_but_stops_a_guard() {
         expect_within("1s", || pods()[0].spec.activeDeadlineSeconds * 2 > 0, "a number");
         expect_within("1s", || get("deployment/web").spec.paused, "a flag");
         expect_eq(pods()[0].status.initContainerStatuses?[0]?.state, (), "an optional index");
+        expect_within("1s", || pods()[0].status.nominatedNodeName != "", "an omitted text");
+        expect_within("1s", || get("pod/none")?.ready, "an optional field");
+        expect_within("1s", || parse_int("") > 0 || parse_json("").ok, "an empty output");
+        expect_within("1s", || get("pod/none").ready || pods().len() > 0, "another part");
+        expect_within("1s", || pods().some(|it| it.status.containerStatuses[0].state.running.len() > 0), "an item");
         never(|| list("jobs")[1].status.failed > 0, "a guard");"#;
     insta::assert_snapshot!(list_results("missing", script));
 }
@@ -137,7 +145,7 @@ fn a_failing_test_names_a_shell_that_opens_at_the_failure() {
     for failure in failures {
         let rest = r#"kubectl("delete deployment web");"#;
         folder.write("a.rhai", &format!("{WEB}let limit = setting(\"limit\", 2);\n{failure}\n{rest}"));
-        let report = folder.run("test a.rhai --set limit=5 --seed 3").stdout;
+        let report = folder.run("test a.rhai --set limit=5 --seeds 3..4").stdout;
         let command = report.lines().find(|line| line.contains("wavetank shell")).expect(&report);
 
         let words = Vec::from_iter(command.split_whitespace().skip(1));

@@ -52,6 +52,7 @@ fn the_hint_for_a_mistake_in_the_language_corrects_the_mistake() {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "it reads the sources of the project")]
 fn read_sources(folder: &Path) -> String {
     let mut text = String::new();
     for entry in folder.read_dir().unwrap() {

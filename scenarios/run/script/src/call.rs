@@ -9,7 +9,6 @@ use simulation::target::Target;
 
 use crate::closures::wrong_parameters;
 use crate::errors::{Fallible, Place, Problem, readable_type};
-use crate::evidence::missing::is_missing_value;
 use crate::fields::types::Type;
 use crate::host::observations::Observation;
 use crate::host::{Shared, borrow};
@@ -171,15 +170,13 @@ pub(super) fn answer(call: &Call<'_>, closure: &FnPtr) -> Fallible<Dynamic> {
 /// Evaluates a condition that is to become true. While a value that it reads does not exist, the answer is `()`.
 pub(super) fn answer_so_far(call: &Call<'_>, closure: &FnPtr) -> Fallible<(Dynamic, Observation)> {
     borrow(call.host).has_error_elsewhere = false;
-    let value = match closure.call_within_context::<Dynamic>(call.context, ()) {
-        Err(error) if is_missing_value(&error) => {
-            // An error of a scheduled closure or of a guard only passes through the condition.
-            return if borrow(call.host).has_error_elsewhere {
-                Err(error)
-            } else {
-                Ok((Dynamic::UNIT, Observation::Missing(error)))
-            };
-        }
+    let was_waiting = std::mem::replace(&mut borrow(call.host).is_waiting, true);
+    let result = closure.call_within_context::<Dynamic>(call.context, ());
+    let is_early = result.as_ref().is_err_and(|error| borrow(call.host).means_not_yet(error));
+    borrow(call.host).is_waiting = was_waiting;
+
+    let value = match result {
+        Err(error) if is_early => return Ok((Dynamic::UNIT, Observation::Missing(error))),
         Ok(value) if value.is_unit() && Type::of(&value) != Type::ANY => return Ok((value, Observation::NoResult)),
         result => require_truth_value(call, result?.flatten())?,
     };

@@ -93,7 +93,7 @@ fn problem_of(error: &EvalAltResult, names: &Names) -> Problem {
         }
         E::ErrorModuleNotFound(name, _) => Problem::new(format!("there is no module `{name}`")),
         E::ErrorArrayBounds(0, index, _) => Problem::new(format!("there is no element {index}: the array is empty"))
-            .hint("write .get(0) in place of [0] to get () instead, and ?. for each further step"),
+            .hint(format!("write .get({index}) to get () instead, and ?. for each further step")),
         E::ErrorArrayBounds(length, index, _) => {
             Problem::new(format!("there is no element {index}: the array has {length}"))
                 .hint("the first element has the index 0")

@@ -144,11 +144,19 @@ fn one_instant(call: &Call<'_>, limit: Nanos, test: Test) -> Fallible<(bool, Nan
 
 /// Carries out the plans that are due, and tests the expectations before and after; returns whether there were plans.
 fn act_and_check(call: &Call<'_>) -> Fallible<bool> {
-    let note_error = |_: &_| borrow(call.host).has_error_elsewhere = true;
-    standing::check(call, false).inspect_err(note_error)?;
-    let ran = run_due(call).inspect_err(note_error)?;
+    let was_waiting = std::mem::take(&mut borrow(call.host).is_waiting);
+    let result = run_between_checks(call);
+    let mut host = borrow(call.host);
+    host.is_waiting = was_waiting;
+    host.has_error_elsewhere = result.is_err();
+    result
+}
+
+fn run_between_checks(call: &Call<'_>) -> Fallible<bool> {
+    standing::check(call, false)?;
+    let ran = run_due(call)?;
     if ran {
-        standing::check(call, true).inspect_err(note_error)?;
+        standing::check(call, true)?;
     }
     Ok(ran)
 }

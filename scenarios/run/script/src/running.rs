@@ -290,6 +290,10 @@ fn execute(
     }
     point_at_cluster_key(&mut report, names, &sources);
     let mut host = borrow(host);
+    // `parse_int` quotes its argument.
+    if matches!(error.unwrap_inner(), EvalAltResult::ErrorArithmetic(..)) {
+        report.message = host.make_mask().hide(&report.message);
+    }
     let place = host.in_source(report.place.clone());
     // This fails if the transcript is full; the report has the error as well.
     let _ = host.say(Kind::Failed, &format!("✗ the script stopped: {}   {place}", words::one_line(&report.message)));

@@ -163,8 +163,9 @@ impl TestArgs {
     }
 
     /// The command line that opens a shell where a script fails.
-    pub(super) fn command_to_inspect(&self, test: &Path) -> String {
-        let seed = self.common.seed().map(|seed| format!("--seed={seed}"));
+    pub(super) fn command_to_inspect(&self, test: &Path, seed: u64) -> String {
+        let is_chosen = self.common.seed().is_some() || self.seeds.is_some();
+        let seed = is_chosen.then(|| format!("--seed={seed}"));
         self.add_flags(format!("wavetank shell {} --at-failure", path_word(test)), seed)
     }
 

@@ -80,8 +80,11 @@ impl<'a> Suite<'a> {
         if let Some((script, run)) = failed_run {
             run_files::keep(&script, &run, &mut outcome, self.console);
             let can_stop = !script.is_page() && run.exit_code() != 0 && run.crash().is_none();
-            if can_stop && let Err(failure) = &mut outcome.result {
-                let command = self.args.command_to_inspect(&test.path);
+            if can_stop
+                && let Some(session) = &run.session
+                && let Err(failure) = &mut outcome.result
+            {
+                let command = self.args.command_to_inspect(&test.path, session.world().setup().seed.0);
                 failure.append(&format!("to look at the cluster and the variables at the failure:\n  {command}\n"));
             }
         }

@@ -162,7 +162,8 @@ pub fn difference(before: &Snapshot, now: &Snapshot) -> Option<Difference> {
         (Some(before), Some(now)) => {
             let compare = |now: &Vec<Step>| compare::steps(before, &added::leave_out(before, now));
             let older_form = now.last().and_then(|last| last.with_all_attempts.as_ref());
-            older_form.map(compare).filter(|it| it.facts.is_empty()).unwrap_or_else(|| compare(now))
+            let both = [now].into_iter().chain(older_form).map(compare);
+            both.min_by_key(|it| (it.facts.len(), it.lines.len())).expect("there is at least one form")
         }
         _ => version_2::compare::snapshots(before, now),
     };

@@ -1,8 +1,13 @@
 //! The errors of Rhai that come from a value which does not exist. In a wait they mean "not yet".
 
-use rhai::EvalAltResult;
+use rhai::{EvalAltResult, Position};
 
 use crate::errors::Report;
+
+/// The error for a `()` in place of a value of this type.
+pub(crate) fn report_missing(needed: &str, position: Position) -> Box<EvalAltResult> {
+    EvalAltResult::ErrorMismatchDataType(needed.to_owned(), "()".to_owned(), position).into()
+}
 
 pub(crate) fn is_missing_value(error: &EvalAltResult) -> bool {
     match error.unwrap_inner() {
@@ -12,6 +17,8 @@ pub(crate) fn is_missing_value(error: &EvalAltResult) -> bool {
         EvalAltResult::ErrorIndexingType(types, _) => types.starts_with("()"),
         EvalAltResult::ErrorDotExpr(text, _) => text.contains("'()'"),
         EvalAltResult::ErrorFunctionNotFound(signature, _) => signature.contains("(()") || signature.contains(", ()"),
+        // `parse_int` of a command's empty output.
+        EvalAltResult::ErrorArithmetic(text, _) => text.contains("number ''"),
         _ => false,
     }
 }
@@ -37,6 +44,7 @@ fn name_missing(error: &EvalAltResult, report: &Report) -> Option<String> {
         EvalAltResult::ErrorFunctionNotFound(signature, _) if signature.contains("(()") => {
             if signature.starts_with(char::is_alphabetic) { before.strip_suffix('.')? } else { before.trim_end() }
         }
+        EvalAltResult::ErrorMismatchDataType(..) if line[offset..].starts_with("!=") => before.trim_end(),
         _ => return None,
     };
 

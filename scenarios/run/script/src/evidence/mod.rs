@@ -15,6 +15,7 @@ use std::sync::Arc;
 use import::SecretMask;
 use rhai::{Array, Dynamic, ImmutableString, Map};
 
+use crate::json_text;
 use crate::object::Object;
 use crate::reading::vacuous::Tag;
 
@@ -97,13 +98,17 @@ impl Evidence {
         let show = |value| show_value(value, mask, 0);
         match self {
             Evidence::Comparison { code, result, operator, operands: [left, right] } => {
+                let code = hide_in_literals(code, mask);
+                if let Some(difference) = describe_difference(left, right, mask) {
+                    return format!("{code} is {result}: {difference}");
+                }
                 let values = format!("{} {operator} {}", show(left), show(right));
-                if *code == values { format!("{code} is {result}") } else { format!("{code} is {result}: {values}") }
+                if code == values { format!("{code} is {result}") } else { format!("{code} is {result}: {values}") }
             }
             Evidence::Search { method, result, operands: [text, part] } => {
                 format!("{}.{method}({}) is {result}", show(text), show(part))
             }
-            Evidence::Flag { code, result } => format!("{code} is {result}"),
+            Evidence::Flag { code, result } => format!("{} is {result}", hide_in_literals(code, mask)),
             Evidence::Item { item, result, count, inner } => {
                 let why = inner.as_ref().map_or(format!("the closure is {result}"), |inner| inner.describe(mask));
                 let all = if *count > 1 { format!("{result} for all {count} items; ") } else { String::new() };
@@ -129,7 +134,37 @@ fn show_value(value: &Dynamic, mask: &SecretMask, depth: usize) -> String {
         let entries = map.iter().map(|(key, item)| format!("{key}: {}", show_value(item, mask, depth + 1)));
         return format!("#{{{}}}", join_items(entries, depth));
     }
-    if value.is_unit() { "()".to_owned() } else { shorten(&value.to_string()) }
+    match value.as_int() {
+        // A smaller number is far more likely a count than a parsed PIN.
+        Ok(number @ 100..) => mask.hide(&number.to_string()),
+        _ if value.is_unit() => "()".to_owned(),
+        _ => shorten(&value.to_string()),
+    }
+}
+
+/// The first key at which two maps differ, if the maps are too large to be shown whole.
+fn describe_difference(left: &Dynamic, right: &Dynamic, mask: &SecretMask) -> Option<String> {
+    let maps = [left.read_lock::<Map>()?, right.read_lock::<Map>()?];
+    if maps.iter().all(|map| map.len() <= MAX_ITEMS) {
+        return None;
+    }
+    for key in maps.iter().flat_map(|map| map.keys()) {
+        let values = maps.each_ref().map(|map| map.get(key).cloned().unwrap_or(Dynamic::UNIT));
+        if json_text::of(&values[0]) != json_text::of(&values[1]) {
+            let [left, right] = values.map(|value| show_value(&value, mask, 0));
+            return Some(format!("{key} is {left} on the left, and {right} on the right"));
+        }
+    }
+    None
+}
+
+/// Hides values only between double quotes, because a Secret may well hold a word such as `false`.
+pub(crate) fn hide_in_literals(code: &str, mask: &SecretMask) -> String {
+    let mut pieces = Vec::from_iter(code.split('"').map(str::to_owned));
+    for literal in pieces.iter_mut().skip(1).step_by(2) {
+        *literal = mask.hide(literal);
+    }
+    pieces.join("\"")
 }
 
 /// The mask hides a value of one or two characters only if that is the whole text, and commands add a line break.

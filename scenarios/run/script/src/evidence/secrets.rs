@@ -17,7 +17,7 @@ pub(crate) struct KnownSecrets {
     versions: BTreeMap<(StoredKey, u64), Arc<Stored>>,
     seen: Option<Bookmark>,
     /// With the number of versions that it hides.
-    mask: (usize, SecretMask),
+    mask: (usize, Arc<SecretMask>),
 }
 
 impl KnownSecrets {
@@ -37,12 +37,12 @@ impl KnownSecrets {
         self.seen = Some(session.bookmark());
     }
 
-    pub fn make_mask(&mut self) -> &SecretMask {
+    pub fn make_mask(&mut self) -> Arc<SecretMask> {
         if self.mask.0 < self.versions.len() {
             let values = Vec::from_iter(self.versions.values().flat_map(decode_values));
-            self.mask = (self.versions.len(), SecretMask::new(&values));
+            self.mask = (self.versions.len(), SecretMask::new(&values).into());
         }
-        &self.mask.1
+        self.mask.1.clone()
     }
 }
 

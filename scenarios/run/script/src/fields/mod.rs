@@ -77,6 +77,10 @@ impl Flag {
 }
 
 impl Site {
+    pub fn is_compared(&self) -> bool {
+        self.is_strict || self.compared_text.is_some()
+    }
+
     /// Why a key looks like a mistake that is missing from a map whose keys no schema lists, such as labels.
     pub fn doubt_key(&self, map: &Map, owner: Type, name: &str) -> Option<Problem> {
         if !self.is_constant || self.has_value.is_set() {

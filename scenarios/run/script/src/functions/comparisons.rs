@@ -66,7 +66,9 @@ fn read_data(value: &Dynamic) -> Fallible<Value> {
     }
 }
 
-fn show(value: &Value) -> String {
+fn show(value: &Value, mask: &SecretMask) -> String {
+    let mut value = value.clone();
+    hide_secrets(&mut value, mask);
     if value.is_null() { "()".to_owned() } else { shorten(&value.to_string()) }
 }
 
@@ -97,18 +99,19 @@ fn expect_eq(call: &Call<'_>) -> Fallible<Dynamic> {
     if [&found, &expected].iter().all(|value| value.is_unit() && !Type::of(value).has_schema()) {
         warn_of_missing_values(call);
     }
-    let mut found = read_data(&found)?;
-    let mut expected = read_data(&expected)?;
+    let found = read_data(&found)?;
+    let expected = read_data(&expected)?;
     let is_equal = are_equal(&found, &expected);
-    for value in [&mut found, &mut expected] {
-        hide_secrets(value, borrow(call.host).make_mask());
-    }
+    let mask = borrow(call.host).make_mask();
     let message = match call.args.len() {
-        2 => format!("the value is {}", show(&expected)),
+        2 => format!("the value is {}", show(&expected, &mask)),
         _ => one_line(&call.text(2, "message")?).to_string(),
     };
-    let remark =
-        if is_equal { String::new() } else { format!(" (found {}, expected {})", show(&found), show(&expected)) };
+    let remark = if is_equal {
+        String::new()
+    } else {
+        format!(" (found {}, expected {})", show(&found, &mask), show(&expected, &mask))
+    };
     record(call, is_equal, &message, &remark)
 }
 
@@ -150,34 +153,45 @@ fn is_omitted_value(types: &Types, own: Type, wanted: &Value) -> bool {
 }
 
 /// A sentence about the first field that differs.
-fn find_mismatch(types: &mut Types, own: Type, path: &str, found: &Value, wanted: &Value) -> Option<String> {
+fn find_mismatch(
+    types: &mut Types,
+    mask: &SecretMask,
+    own: Type,
+    path: &str,
+    found: &Value,
+    wanted: &Value,
+) -> Option<String> {
     let name = if path.is_empty() { "it" } else { path };
     match wanted {
         Value::Object(fields) if found.is_object() || found.is_null() && !path.is_empty() => {
             let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
             fields.iter().find_map(|(key, wanted)| {
                 let field = types.find_field(own, key).unwrap_or(Type::ANY);
-                find_mismatch(types, field, &below(key), &found[key], wanted)
+                find_mismatch(types, mask, field, &below(key), &found[key], wanted)
             })
         }
         Value::Array(items) if !items.is_empty() && found.is_array() => {
             let all = found.as_array()?;
             let own = types.find_item(own);
-            let unmet =
-                items.iter().find(|item| all.iter().all(|it| find_mismatch(types, own, path, it, item).is_some()))?;
+            let unmet = items
+                .iter()
+                .find(|item| all.iter().all(|it| find_mismatch(types, mask, own, path, it, item).is_some()))?;
             let same = ["name", "type"]
                 .into_iter()
                 .filter(|key| !unmet[key].is_null())
                 .find_map(|key| Some((unmet[key].as_str()?, all.iter().find(|it| it[key] == unmet[key])?)));
-            let detail = same.and_then(|(key, item)| find_mismatch(types, own, &format!("{path}[{key}]"), item, unmet));
-            detail.or_else(|| Some(format!("no item of {name} matches {}: it is {}", show(unmet), show(found))))
+            let detail =
+                same.and_then(|(key, item)| find_mismatch(types, mask, own, &format!("{path}[{key}]"), item, unmet));
+            detail.or_else(|| {
+                Some(format!("no item of {name} matches {}: it is {}", show(unmet, mask), show(found, mask)))
+            })
         }
         // The API server leaves out what is empty or zero.
         Value::Array(items) if items.is_empty() && found.is_null() => None,
         _ if found.is_null() && is_omitted_value(types, own, wanted) || are_equal(found, wanted) => None,
         _ if found.is_null() && path.is_empty() => Some("it does not exist".to_owned()),
-        _ if found.is_null() => Some(format!("{name} is missing, expected {}", show(wanted))),
-        _ => Some(format!("{name} is {}, expected {}", show(found), show(wanted))),
+        _ if found.is_null() => Some(format!("{name} is missing, expected {}", show(wanted, mask))),
+        _ => Some(format!("{name} is {}, expected {}", show(found, mask), show(wanted, mask))),
     }
 }
 
@@ -186,7 +200,7 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
         Value::String(yaml) => api::yaml_document(&crate::words::dedent(&yaml)).ok(),
         other => Some(other),
     };
-    let Some(mut wanted) = wanted.filter(|wanted| wanted.is_object() || wanted.is_array()) else {
+    let Some(wanted) = wanted.filter(|wanted| wanted.is_object() || wanted.is_array()) else {
         return Err(call.wrong("description", "a map, or YAML text of one", call.arg(1)?).into());
     };
     let target = call.arg(0)?.clone().into_string().ok();
@@ -210,7 +224,8 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
         let own = find_type(&mut host, &found);
         let found = read_data(&found)?;
         unknown = find_unknown(&mut host.fields.types, own, &found, &wanted);
-        mismatch = find_mismatch(&mut host.fields.types, own, "", &found, &wanted);
+        let mask = host.make_mask();
+        mismatch = find_mismatch(&mut host.fields.types, &mask, own, "", &found, &wanted);
         Ok(unknown.is_some() || mismatch.is_none())
     };
     let is_decided =
@@ -226,9 +241,8 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
         borrow(call.host).note_state_read();
     }
 
-    hide_secrets(&mut wanted, borrow(call.host).make_mask());
-    let mismatch = mismatch.map(|text| borrow(call.host).make_mask().hide(&text));
-    let message = format!("{} matches {}", target.as_deref().unwrap_or("the value"), show(&wanted));
+    let mask = borrow(call.host).make_mask();
+    let message = format!("{} matches {}", target.as_deref().unwrap_or("the value"), show(&wanted, &mask));
     if let Some(problem) = unknown {
         let sentences = Vec::from_iter([problem.message].into_iter().chain(problem.hint));
         return record(call, false, &message, &format!(" ({})", sentences.join("; ")));
@@ -252,8 +266,16 @@ mod tests {
     #[test]
     fn a_mismatch_names_its_field() {
         let job = json!({"status": {"active": 2, "conditions": [{"type": "Failed", "status": "False"}]}});
-        let compare =
-            |status: Value| find_mismatch(&mut Types::default(), Type::ANY, "", &job, &json!({"status": status}));
+        let compare = |status: Value| {
+            find_mismatch(
+                &mut Types::default(),
+                &SecretMask::default(),
+                Type::ANY,
+                "",
+                &job,
+                &json!({"status": status}),
+            )
+        };
 
         assert_eq!(
             compare(json!({"active": 2.0, "failed": 0, "ready": null, "conditions": [{"type": "Failed"}]})),
@@ -269,7 +291,15 @@ mod tests {
             compare(json!({"conditions": []})).is_some() && compare(json!({"conditions": [{"type": "X"}]})).is_some()
         );
         assert_eq!(
-            find_mismatch(&mut Types::default(), Type::ANY, "", &Value::Null, &json!({"a": null})).unwrap(),
+            find_mismatch(
+                &mut Types::default(),
+                &SecretMask::default(),
+                Type::ANY,
+                "",
+                &Value::Null,
+                &json!({"a": null})
+            )
+            .unwrap(),
             "it does not exist"
         );
     }

@@ -8,7 +8,8 @@ use simulation::hints::is_slip;
 use super::logic::{run_junction, run_negation};
 use crate::convert::to_script;
 use crate::errors::{Fallible, Place, Problem};
-use crate::evidence::Evidence;
+use crate::evidence::missing::report_missing;
+use crate::evidence::{Evidence, hide_in_literals};
 use crate::fields::comparison::{Comparison, Evaluation, compare};
 use crate::fields::rewrite::{BODY, COMPARE, JUNCTION, NEGATION, OWNER, READ, STATEMENT, is_in_scope};
 use crate::fields::types::Type;
@@ -85,6 +86,9 @@ fn register_sources(engine: &mut Engine, shared: &Shared) {
 
     let host = shared.clone();
     engine.register_fn("parse_json", move |context: NativeCallContext<'_>, text: &str| -> Fallible<Dynamic> {
+        if text.trim().is_empty() && borrow(&host).is_waiting {
+            return Err(report_missing("JSON text", context.call_position()));
+        }
         let mut value = json_text::parse(&context, text)?;
         tag_manifest(&mut borrow(&host), &mut value);
         Ok(value)
@@ -239,10 +243,22 @@ fn run_comparison(
         observe(host, context.source(), &comparison, &left, &right);
     }
 
+    // `pod.status.podIP != ""` waits for an address, and Kubernetes omits an empty one.
+    let is_omitted = left.is_unit() && Type::of(&left).has_schema();
+    if is_omitted && comparison.operator == "!=" && is_empty(&right) && borrow(host).is_waiting {
+        return Err(report_missing(right.type_name(), comparison.position));
+    }
+
     let result = compare_values(context, &comparison, &left, &right)?;
     let code = comparison.code.clone();
     let operator = comparison.operator.clone();
     Ok(borrow(host).evidence.attach(result, Evidence::Comparison { code, result, operator, operands: [left, right] }))
+}
+
+fn is_empty(value: &Dynamic) -> bool {
+    value.read_lock::<ImmutableString>().is_some_and(|text| text.is_empty())
+        || value.read_lock::<Array>().is_some_and(|items| items.is_empty())
+        || value.read_lock::<Map>().is_some_and(|fields| fields.is_empty())
 }
 
 fn compare_values(
@@ -283,6 +299,11 @@ fn observe(host: &Shared, source: Option<&str>, comparison: &Comparison, left: &
     };
     comparison.is_in_doubt.set();
     let mut host = borrow(host);
+    let mask = host.make_mask();
+    let problem = Problem {
+        hint: problem.hint.map(|hint| hide_in_literals(&hint, &mask)),
+        message: hide_in_literals(&problem.message, &mask),
+    };
     let place = find_place(&host, source, comparison.position);
     host.fields.doubt_comparison(Doubt { place, problem, is_refuted: comparison.was_meaningful.clone() });
 }
@@ -336,6 +357,10 @@ fn run_read(host: &Shared, context: &mut EvalContext, inputs: &[Expression], sta
             error = borrow(host).fields.types.describe_unknown(owner, &name).into();
             error.set_position(position);
             Err(error)
+        }
+        // `|| get("pod/web")?.ready` must differ from a closure that returns nothing.
+        (None, Ok(value)) if value.is_unit() && value.tag() == 0 && !site.is_compared() && borrow(host).is_waiting => {
+            Ok(Type::ABSENT.to_missing())
         }
         // A tag above 0 comes from a condition that the script has stored in a map or list.
         (_, Ok(value))

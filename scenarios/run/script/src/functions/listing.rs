@@ -166,7 +166,12 @@ fn some(context: &NativeCallContext<'_>, host: &Shared, args: Args<'_, '_>) -> F
 fn find(context: &NativeCallContext<'_>, host: &Shared, args: Args<'_, '_>, wanted: bool) -> Fallible<Dynamic> {
     let Some((list, closure)) = parts(args) else { return Ok(Dynamic::UNIT) };
     if let Some((listing, verdicts)) = cached(context, host, list, &closure) {
-        let decisive = find_cached(context, host, &listing, &verdicts, &closure, wanted)?;
+        let decisive = match find_cached(context, host, &listing, &verdicts, &closure, wanted) {
+            Err(error) if wanted && borrow(host).means_not_yet(&error) => {
+                return find_in_array(context, host, &mut listing.array(host), &closure, wanted);
+            }
+            other => other?,
+        };
         let result = decisive.is_some() == wanted;
         let view = lock(&listing.view);
         let Some(key) = decisive.as_ref().or(view.first()) else {
@@ -177,18 +182,38 @@ fn find(context: &NativeCallContext<'_>, host: &Shared, args: Args<'_, '_>, want
         let evidence = Evidence::of_item(item, result, count, lock(&verdicts).evidence.get(key).cloned());
         return Ok(answer_with_item(context, host, result, evidence));
     }
+    find_in_array(context, host, list, &closure, wanted)
+}
 
+fn find_in_array(
+    context: &NativeCallContext<'_>,
+    host: &Shared,
+    list: &mut Dynamic,
+    closure: &FnPtr,
+    wanted: bool,
+) -> Fallible<Dynamic> {
     let name = borrow(host).reading.vacuous.name(list.tag());
     let mut items = list.write_lock::<Array>().expect("a list that is not cached is an array");
     let count = items.len();
     let mut first = None;
+    let mut missing = None;
     for (index, item) in items.iter_mut().enumerate() {
-        let result = ask(context, &closure, item, index)?;
+        let result = match ask(context, closure, item, index) {
+            // A later item may satisfy `some` already.
+            Err(error) if wanted && borrow(host).means_not_yet(&error) => {
+                missing.get_or_insert(error);
+                continue;
+            }
+            other => other?,
+        };
         let inner = borrow(host).evidence.find(&result);
         if result.as_bool().unwrap_or(false) == wanted {
             return Ok(answer_with_item(context, host, wanted, Evidence::of_item(item.clone(), wanted, 1, inner)));
         }
         first.get_or_insert_with(|| Evidence::of_item(item.clone(), !wanted, count, inner));
+    }
+    if let Some(error) = missing {
+        return Err(error);
     }
     Ok(match first {
         Some(evidence) => answer_with_item(context, host, !wanted, evidence),

@@ -35,12 +35,23 @@ pub(super) fn run_junction(
 ) -> Fallible<Dynamic> {
     let junction = state.read_lock::<Junction>().expect("the hook holds a junction");
     let mut parts = Vec::new();
+    let mut missing = None;
     for (input, code) in inputs.iter().zip(&junction.codes) {
-        let (result, evidence) = evaluate_part(host, context, input, code)?;
+        let (result, evidence) = match evaluate_part(host, context, input, code) {
+            // A later part of `||` may be true already.
+            Err(error) if junction.decisive && borrow(host).means_not_yet(&error) => {
+                missing.get_or_insert(error);
+                continue;
+            }
+            other => other?,
+        };
         if result == junction.decisive {
             return Ok(borrow(host).evidence.attach(result, evidence));
         }
         parts.push(evidence);
+    }
+    if let Some(error) = missing {
+        return Err(error);
     }
     Ok(borrow(host).evidence.attach(!junction.decisive, Evidence::join(parts)))
 }

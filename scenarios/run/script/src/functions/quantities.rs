@@ -1,10 +1,11 @@
 //! Converts Kubernetes quantities to numbers.
 
-use rhai::{Dynamic, EvalAltResult};
+use rhai::Dynamic;
 use wavetank_engine::objects::quantity::Quantity;
 
 use super::{Call, Function, Group, Receiver};
 use crate::errors::{Fallible, Problem};
+use crate::evidence::missing::report_missing;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "quantity",
@@ -21,9 +22,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
 fn convert_quantity(call: &Call<'_>) -> Fallible<Dynamic> {
     let given = call.arg(0)?;
     if given.is_unit() {
-        return Err(
-            EvalAltResult::ErrorMismatchDataType("string".into(), "()".into(), call.context.call_position()).into()
-        );
+        return Err(report_missing("string", call.context.call_position()));
     }
     let quantity = Quantity::parse(&given.to_string()).map_err(|error| Problem::new(format!("`quantity`: {error}")))?;
     let fits_in_thousandths = quantity.value().checked_mul(1_000).is_some();

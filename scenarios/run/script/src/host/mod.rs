@@ -82,6 +82,8 @@ pub(super) struct Host {
     secrets: KnownSecrets,
     /// The conditions that are being evaluated, one nested in the other.
     attempts: Vec<Attempt>,
+    /// Whether the running code is a condition that waits to become true.
+    pub is_waiting: bool,
     /// Whether the latest error comes from a scheduled closure, or from the condition of a guard.
     pub has_error_elsewhere: bool,
     /// `None` unless the script is to stop at its first failure.
@@ -283,6 +285,7 @@ impl Host {
             evidence: RecentEvidence::default(),
             secrets: KnownSecrets::default(),
             attempts: Vec::new(),
+            is_waiting: false,
             has_error_elsewhere: false,
             first_failure: None,
             schedule: BTreeMap::new(),

@@ -7,8 +7,8 @@ use rhai::{Dynamic, EvalAltResult};
 
 use super::Host;
 use crate::diagnosis::explain;
-use crate::evidence::Evidence;
-use crate::evidence::missing::describe_missing;
+use crate::evidence::missing::{describe_missing, is_missing_value};
+use crate::evidence::{Evidence, hide_in_literals};
 use crate::imports::lock;
 use crate::reading::vacuous::ListName;
 
@@ -26,6 +26,11 @@ pub(crate) enum Observation {
 }
 
 impl Host {
+    /// An error of a scheduled closure or of a guard only passes through the condition that waits.
+    pub fn means_not_yet(&self, error: &EvalAltResult) -> bool {
+        self.is_waiting && !self.has_error_elsewhere && is_missing_value(error)
+    }
+
     /// What is known about the result of a condition.
     pub fn observe(&self, result: &Dynamic) -> Observation {
         match self.evidence.find(result) {
@@ -35,17 +40,18 @@ impl Host {
     }
 
     pub fn describe(&mut self, observation: &Observation) -> Option<String> {
-        let text = match observation {
+        let mask = self.make_mask();
+        Some(match observation {
             Observation::Unexplained => return None,
-            Observation::Values(evidence) => evidence.describe(self.make_mask()),
+            Observation::Values(evidence) => evidence.describe(&mask),
             Observation::NoItems(list) => list.describe_lack(),
             Observation::NoResult => "the condition gives (), so the field that it reads does not exist".to_owned(),
             Observation::Missing(error) => {
                 let program = self.program.as_ref()?;
-                describe_missing(error, &explain(error, &program.main, &lock(&program.texts), &program.names))
+                let report = explain(error, &program.main, &lock(&program.texts), &program.names);
+                hide_in_literals(&describe_missing(error, &report), &mask)
             }
-        };
-        Some(self.make_mask().hide(&text))
+        })
     }
 
     /// `not within 30s`, followed by what was found.
@@ -60,7 +66,7 @@ impl Host {
         }
     }
 
-    pub fn make_mask(&mut self) -> &SecretMask {
+    pub fn make_mask(&mut self) -> Arc<SecretMask> {
         self.remember_secrets();
         self.secrets.make_mask()
     }
