@@ -20,9 +20,12 @@ use protocol::setup::Setup;
 use protocol::status::Status;
 
 /// Whether the manifest of a request has a resource version. An apply that creates its object ignores it.
+/// The storage ignores a version that is no number.
 pub(super) fn names_version(request: &Request) -> bool {
     let Body::Json(manifest) = &request.body else { return false };
-    manifest["metadata"]["resourceVersion"].as_str().is_some_and(|version| !matches!(version, "" | "0"))
+    manifest["metadata"]["resourceVersion"]
+        .as_str()
+        .is_some_and(|version| version.parse().is_ok_and(|number: u64| number != 0))
 }
 
 impl ApiServer {

@@ -370,6 +370,7 @@ impl Inside {
             has_paused_syncs: false,
             stopped_at: None,
             line: Vec::new(),
+            printed_at: Instant::START,
             known: recipe.answers,
             is_namesake: false,
             served: BTreeMap::new(),

@@ -257,12 +257,11 @@ impl Inside {
 
     /// Logs the lines that the first process has finished since the last call; with `all` also an unfinished one.
     fn log(&mut self, all: bool, log: &mut LogFile) {
-        let mut last = Instant::START;
         let main = self.container.main();
         let attached = self.open.iter().filter(|(_, open)| open.streamed && open.process == main);
         let attached: Vec<u64> = attached.map(|(number, _)| *number).collect();
         for output in self.container.take_output(main) {
-            last = output.at;
+            self.printed_at = output.at;
             let part = |number: &u64| (*number, Part::Printed { errors: output.errors, data: output.data.clone() });
             self.sent.extend(attached.iter().map(part));
             let end = output.data.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1);
@@ -278,7 +277,7 @@ impl Inside {
             }
         }
         if all && !self.line.is_empty() {
-            log.print(last, &std::mem::take(&mut self.line));
+            log.print(self.printed_at, &std::mem::take(&mut self.line));
         }
     }
 }

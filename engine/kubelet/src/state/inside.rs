@@ -37,6 +37,8 @@ pub(crate) struct Inside {
     pub(crate) stopped_at: Option<Instant>,
     /// The last line that process 1 has not finished.
     pub(crate) line: Vec<u8>,
+    /// When process 1 has printed last, which is the time of that line.
+    pub(crate) printed_at: Instant,
     /// Whether its servers answer as the real ones do, if it is simulated.
     pub(crate) known: bool,
     /// Whether its image only has the name of a known server, and may have other ports.

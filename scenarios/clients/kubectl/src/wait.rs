@@ -61,6 +61,7 @@ pub(crate) fn wait(session: &mut Session, args: &Args) -> Step<()> {
         for goal in &goals {
             let outcome = match goal {
                 Goal::Create => Ok(()),
+                goal if timeout == 0 => attempt(check_once(session, &info, goal))?,
                 Goal::Delete => {
                     let uid = text(&info.object, "/metadata/uid").to_string();
                     let left = deadline.saturating_sub(session.now());
@@ -144,6 +145,21 @@ fn wait_created(session: &mut Session, args: &Args, deadline: i64) -> Step<()> {
 fn infos_if_present(session: &mut Session, args: &Args) -> Step<(Vec<Info>, Vec<Failure>)> {
     let (found, failures) = builder::infos(session, args, &args.words)?;
     Ok((found, failures.into_iter().filter(|failure| !failure.is_not_found()).collect()))
+}
+
+/// With `--timeout=0`, kubectl reads the object once and opens no watch.
+fn check_once(session: &mut Session, info: &Info, goal: &Goal) -> Step<()> {
+    let is_deletion = matches!(goal, Goal::Delete);
+    let holds = match attempt(session.get(&info.resource, info.namespace.as_deref(), &info.name))? {
+        Ok(object) if is_deletion => text(object, "/metadata/uid") != text(&info.object, "/metadata/uid"),
+        Ok(object) => is_met(object, goal),
+        Err(failure) if is_deletion && failure.is_not_found() => true,
+        Err(failure) => return Err(failure.into()),
+    };
+    if holds {
+        return Ok(());
+    }
+    Err(Failure::message(format!("condition not met for {}/{}", info.resource.plural, info.name)).into())
 }
 
 fn wait_for_goal(session: &mut Session, info: &Info, goal: &Goal, deadline: i64) -> Step<()> {
