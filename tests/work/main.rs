@@ -298,7 +298,7 @@ fn page_allocations(text: &str) -> u64 {
     let work = measure(|| {
         // A page with invalid directives is only read.
         if let Ok(page) = page::Page::parse(text) {
-            std::hint::black_box(page::update(&page, &outputs));
+            std::hint::black_box(page::update(&page, &outputs, &page::Generated::default()));
         }
     });
     work.count_total

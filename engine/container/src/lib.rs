@@ -36,6 +36,8 @@ pub use filter::{Filtered, filter};
 pub use node_view::{NodePort, NodeProcess, NodeView};
 pub use process_info::ProcessInfo;
 pub use runtime::container::{Container, Setup, Start};
+#[doc(hidden)]
+pub use runtime::journal::JournalEntry;
 pub use runtime::neighbours::Neighbour;
 #[doc(hidden)]
 pub use runtime::notices::{Origin, ReportedNotice};

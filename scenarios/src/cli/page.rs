@@ -56,14 +56,14 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandE
     if !run.page.origins.is_empty() {
         let script = super::mix_ups::read_script(path)?;
         let (page, outputs) = with_outputs(run, &script.text).map_err(cannot)?;
-        let edits = page::edits(&page, &outputs);
+        let edits = page::edits(&page, &outputs, &run.list_generated());
         return page_sources::write(&script.folder, &page.origins, &edits, &renamed(&page, run)).map_err(cannot);
     }
     let bytes = files::bytes(path, files::MAX_FILE).map_err(|error| cannot(error.into()))?;
     let text = String::from_utf8(bytes)
         .map_err(|_| cannot(CommandError::user("it is not text in UTF-8; save it as UTF-8")))?;
     let (page, outputs) = with_outputs(run, &text).map_err(cannot)?;
-    let new = page::update(&page, &outputs);
+    let new = page::update(&page, &outputs, &run.list_generated());
     if new == text {
         return Ok(false);
     }

@@ -56,6 +56,7 @@ mod lost_requests;
 mod mutations;
 mod node_mechanisms;
 mod node_terminal;
+mod observed_commands;
 mod one_account;
 mod outcomes_only;
 #[cfg(unix)]
@@ -89,6 +90,7 @@ mod script_functions;
 mod serve;
 mod shell;
 mod short_cuts;
+mod shown_outputs;
 mod site_text;
 mod sleeping_controllers;
 mod snapshots;

@@ -95,3 +95,27 @@ fn kill_and_timeout_end_a_forward_and_free_its_port() {
     let printed = check("killed-forward", &commands, &["$ curl", "second"]);
     assert!(!printed.contains("already in use") && !printed.contains("still listens"), "{printed}");
 }
+
+#[test]
+fn links_zero_timeouts_odd_versions_and_unfinished_lines_are_handled_as_upstream() {
+    let lesson = r#"```console
+$ mkdir k8s; ln -s . k8s/a; ln -s . k8s/b
+$ kubectl run a --image=busybox --restart=Never --dry-run=client -o yaml -- sh -c 'echo 1; printf 2' > k8s/a.yaml
+$ kubectl apply -R -f k8s
+pod/a created
+$ sleep 20; kubectl logs a
+1
+2
+$ kubectl wait pod/a --for=condition=Initialized --timeout=0
+pod/a condition met
+$ kubectl wait pod/a --for=delete --timeout=0
+error: condition not met for pods/a
+$ echo '{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "b", "resourceVersion": "v1"}}' > b.json
+$ kubectl create --raw /api/v1/namespaces/default/configmaps -f b.json | jq -r .kind
+ConfigMap
+```
+"#;
+    let folder = crate::folder::Folder::new("upstream-edges");
+    folder.write("lab.md", lesson);
+    folder.run("test lab.md").ends(0);
+}

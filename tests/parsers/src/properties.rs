@@ -96,21 +96,21 @@ pub fn template(text: &str) {
 /// Commands are on lines of the page, and their outputs can be compared and written.
 pub fn page(text: &str) {
     let Ok(page) = page::Page::parse(text) else { return };
-    let (lines, variables) = (text.split(['\n', '\r']).count(), page::open_variables(&page));
+    let lines = text.split(['\n', '\r']).count();
     let mut outputs = Vec::new();
     for (number, command) in page.commands().enumerate() {
         assert!(1 <= command.line && command.line <= command.end && command.end <= lines, "{command:?}");
-        for placeholder in page::placeholders(&command.text).iter().chain(&page::variables(&command.text, &variables)) {
+        for placeholder in page::placeholders(&command.text).iter().chain(&page::variables(&command.text)) {
             page::fill(placeholder, &[text.to_owned()]);
         }
         if let Some(shown) = &command.shown {
             let printed = shown.text.replace('5', "7") + "\n";
-            page::compare(&shown.text, &printed, &command.text);
+            page::compare(&shown.text, &printed, &command.text, &page::Generated::default());
             page::translate(&command.text, &page::renamed(&shown.text, &printed));
         }
         outputs.push((number, INPUT.to_owned()));
     }
-    page::update(&page, &outputs);
+    page::update(&page, &outputs, &page::Generated::default());
 }
 
 /// A manifest that kubectl prints is read as the same manifest.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::walk::Found;
-use super::{Content, Files, Kind, Node, PROC, Place, Tree};
+use super::{Content, FileWrite, Files, Kind, Node, PROC, Place, Tree};
 use crate::Errno;
 use crate::budget::storage::Key;
 
@@ -16,7 +16,12 @@ impl Files {
     /// # Errors
     /// It may not be written, or there is no space.
     pub fn write(&mut self, path: &str, bytes: &[u8]) -> Result<(), Errno> {
+        // Programs replace the content of an existing file in one step when they edit it, as `yq -i` does.
+        let is_new = self.writes.is_some() && !self.exists(path);
         let place = self.create(path, 0o666, false)?;
+        if is_new {
+            self.note_write(path, FileWrite::Whole);
+        }
         self.edit(&place, 0, |content| {
             content.truncate(0);
             Ok(())
@@ -147,6 +152,7 @@ impl Files {
         tree.get_mut(place.id).ok_or(Errno::NotFound)?.links += 1;
         tree.name(to.parent.id, &to.name, place.id);
         tree.detach(from.parent.id, &from.name, place.id);
+        self.note_write(new, FileWrite::Move(self.join_with_directory(old)));
         Ok(())
     }
 
@@ -202,6 +208,10 @@ impl Files {
                 Kind::Directory(_) => Err(Errno::IsDirectory),
                 Kind::File(_) if place.read_only => Err(Errno::ReadOnly),
                 _ if !self.allowed(&node, 2) => Err(Errno::Denied),
+                Kind::File(_) => {
+                    self.note_write(path, FileWrite::Edit);
+                    Ok(place)
+                }
                 _ => Ok(place),
             };
         }
@@ -209,7 +219,9 @@ impl Files {
             return Err(Errno::IsDirectory);
         }
         let node = self.fresh(Node::new(Kind::File(Content::default()), mode));
-        self.attach(found, node)
+        let place = self.attach(found, node)?;
+        self.note_write(path, FileWrite::Edit);
+        Ok(place)
     }
 
     fn attach(&mut self, at: Found, mut node: Node) -> Result<Place, Errno> {

@@ -12,6 +12,7 @@ mod proc;
 #[cfg(test)]
 mod tests;
 mod walk;
+mod writes;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -22,6 +23,8 @@ pub use container_data::files::{Content, Device, Inode, Kind, Node, Tree};
 pub use disk::Disk;
 pub use proc::Processes;
 pub(crate) use walk::Place;
+#[doc(hidden)]
+pub use writes::FileWrite;
 
 use crate::budget::storage::Stored;
 use crate::{Errno, Pid, User};
@@ -53,6 +56,8 @@ pub struct Files {
     /// Whether the image is the very one that the table describes, not only one of its name.
     pub(crate) is_original: bool,
     pub(crate) missed: missed::Missed,
+    /// The absolute paths that the running process has written; `None` unless the host keeps a journal.
+    pub(crate) writes: Option<Vec<(String, FileWrite)>>,
 }
 
 /// What a process of another container sees.
@@ -164,6 +169,7 @@ impl Files {
             writable: None,
             is_original: false,
             missed: missed::Missed::default(),
+            writes: None,
         };
         files.prepare();
         files

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use crate::budget::output::Allowance;
 use crate::files::Files;
 use crate::runtime::accounts::Accounts;
+use crate::runtime::journal::Journal;
 use crate::runtime::nodes::NodeRequests;
 use crate::runtime::notices::ReportedNotice;
 use crate::runtime::process::Process;
@@ -95,6 +96,7 @@ pub struct Container {
     /// See [`Container::take_assumptions`].
     pub(crate) assumptions: BTreeMap<String, &'static str>,
     pub(crate) notices: Vec<ReportedNotice>,
+    pub(crate) journal: Option<Box<Journal>>,
     pub(crate) nodes: NodeRequests,
 }
 
@@ -129,6 +131,7 @@ impl Container {
             callers: Vec::new(),
             assumptions: BTreeMap::new(),
             notices: Vec::new(),
+            journal: None,
             nodes: NodeRequests::default(),
         }
     }

@@ -8,6 +8,7 @@ mod accounts;
 mod assumptions;
 pub(crate) mod container;
 mod job_control;
+pub(crate) mod journal;
 pub(crate) mod neighbours;
 pub(crate) mod network;
 pub(crate) mod nodes;

@@ -80,7 +80,7 @@ impl Container {
         None
     }
 
-    fn origin_of(&self, pid: Pid) -> Option<Origin> {
+    pub(super) fn origin_of(&self, pid: Pid) -> Option<Origin> {
         let session = self.files.processes.table.get(&pid)?.session;
         Some(Origin { session, input: self.processes.get(&pid)?.input_number })
     }

@@ -303,6 +303,7 @@ impl Container {
             return Err(Errno::ReadOnly);
         }
         if how.truncate {
+            self.files.note_write(path, crate::files::FileWrite::Whole);
             self.files.edit(&place, 0, |content| {
                 content.truncate(0);
                 Ok(())

@@ -99,6 +99,7 @@ impl Container {
         self.running = Some(pid);
         let step = program.resume(&mut System { container: self, pid });
         self.running = None;
+        self.enter_writes(pid);
         self.report_full_files(pid);
         if std::mem::take(&mut self.removed) {
             return self.remove(pid);

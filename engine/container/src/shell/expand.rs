@@ -132,6 +132,19 @@ impl Expansion {
         values
     }
 
+    /// The values of a parameter. The host may give an unset variable a value, unless a condition tests the variable.
+    fn read_or_fill(&self, of: &Reference, state: &State, system: &mut System<'_>) -> Values {
+        let values = self.values(of, state, system);
+        if values != Values::Unset || of.indirect || of.subscript != Subscript::None {
+            return values;
+        }
+        let is_tested = match self.words.first() {
+            Some(program) => matches!(program.as_str(), "[" | "test"),
+            None => self.goal != Goal::Words && state.tested > 0,
+        };
+        if is_tested { values } else { system.fill_variable(&of.name).map_or(values, Values::One) }
+    }
+
     fn op(&mut self, op: &Op, state: &mut State, system: &mut System<'_>) -> Result<(), Failure> {
         match op {
             Op::Text(text) => self.target().push_str(text),
@@ -144,7 +157,7 @@ impl Expansion {
                 push_literal(self.target(), &home.unwrap_or_else(|| format!("~{user}")));
             }
             Op::Value(of, view) => {
-                let values = self.values(of, state, system);
+                let values = self.read_or_fill(of, state, system);
                 if *view == View::Value || *view == View::Length {
                     state.check(of, &values)?;
                 }
@@ -323,7 +336,7 @@ impl Expansion {
     }
 
     fn checked(&self, of: &Arc<Reference>, state: &State, system: &mut System<'_>) -> Result<Values, Failure> {
-        let values = self.values(of, state, system);
+        let values = self.read_or_fill(of, state, system);
         state.check(of, &values).map(|()| values)
     }
 

@@ -300,6 +300,7 @@ impl State {
             (true, false) => self.number(&value, system)?.to_string(),
             (false, _) => old + &value,
         };
+        system.note_assignment(name);
         self.variables.set(name, value).map_err(|_| self.read_only(name))
     }
 

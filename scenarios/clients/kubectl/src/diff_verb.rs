@@ -54,6 +54,9 @@ pub(crate) fn diff(session: &mut Session, args: &Args) -> Step<()> {
     // diff compares the files of two folders in the order of their names.
     files.shared_sort_by(|a, b| a.0.cmp(&b.0));
     let (folders, at) = (folders(session.process().started), timestamp(session.now()));
+    for (_, number) in folders.iter().filter_map(|folder| folder.rsplit_once('-')) {
+        session.note_reading(crate::ReadingKind::Random, "", number);
+    }
     let mut differs = false;
     for (name, live, merged) in files {
         if live == merged {

@@ -16,6 +16,7 @@ use super::go_sort;
 use super::replay::{Session, Step, WatchStep};
 use super::tabwriter::Columns;
 use super::{ApiCall, ApiVerb};
+use crate::ReadingKind;
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("watch", 'w', Takes::Bool),
@@ -63,7 +64,7 @@ pub(crate) fn events(session: &mut Session, args: &Args) -> Step<()> {
         return Ok(());
     }
     let mut rows = header(args);
-    rows.extend(found.iter().map(|event| row(event, all, session.now())));
+    rows.extend(found.iter().map(|event| row(session, event, all)));
     let text = columns.lay_out(&rows);
     session.print(&text);
     Ok(())
@@ -99,19 +100,20 @@ fn header(args: &Args) -> Vec<Vec<String>> {
     vec![titles.map(str::to_string).collect()]
 }
 
-fn row(event: &Value, with_namespace: bool, now: i64) -> Vec<String> {
+fn row(session: &mut Session, event: &Value, with_namespace: bool) -> Vec<String> {
     let mut row = Vec::new();
     if with_namespace {
         row.push(namespace(event).to_string());
     }
     let involved = format!("{}/{}", text(event, "/involvedObject/kind"), text(event, "/involvedObject/name"));
     row.extend([
-        interval(event, now),
+        interval(event, session.now()),
         text(event, "/type").into(),
         text(event, "/reason").into(),
         involved,
         text(event, "/message").trim().into(),
     ]);
+    session.note_cell(ReadingKind::AgeInTable, &row, usize::from(with_namespace));
     row
 }
 
@@ -129,7 +131,7 @@ fn watch(
             WatchStep::Ended | WatchStep::TimedOut => return Ok(()),
             WatchStep::Event { kind: "ADDED" | "MODIFIED", object } if is_wanted(object) => {
                 let mut rows = std::mem::take(&mut header);
-                rows.push(row(object, args.bool("all-namespaces"), session.now()));
+                rows.push(row(session, object, args.bool("all-namespaces")));
                 let text = columns.lay_out(&rows);
                 session.print(&text);
             }

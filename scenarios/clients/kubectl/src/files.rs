@@ -38,6 +38,13 @@ pub trait Files {
         Vec::new()
     }
 
+    /// Whether `path` is a symbolic link.
+    #[doc(hidden)]
+    fn is_link(&self, path: &str) -> bool {
+        let _ = path;
+        false
+    }
+
     /// Announces that the kustomization in the folder `path` is built, and will read the files below it.
     fn enter_layer(&self, path: &str) {
         let _ = path;

@@ -14,7 +14,9 @@ use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
 use super::logs::pods_of;
 use super::replay::{Session, Step};
-use super::{Call, Listener};
+use super::{Call, Listener, ReadingKind};
+
+const ADDRESSES: [(&str, &str); 2] = [("tcp4", "127.0.0.1"), ("tcp6", "[::1]")];
 
 pub(crate) const FLAGS: &[Flag] = &[("address", ' ', Takes::Text), ("pod-running-timeout", ' ', Takes::Duration)];
 
@@ -63,6 +65,11 @@ pub(crate) fn port_forward(session: &mut Session, args: &Args) -> Step<()> {
         let Some(local) = local else {
             return Err(Failure::not_simulated(RANDOM_PORT).into());
         };
+        if port.starts_with(':') {
+            for (_, address) in ADDRESSES {
+                session.note_reading(ReadingKind::LocalPort, "from", &format!("{address}:{local}"));
+            }
+        }
         listeners.push(Listener {
             local,
             node: text(&pod, "/spec/nodeName").into(),
@@ -80,8 +87,6 @@ pub(crate) fn port_forward(session: &mut Session, args: &Args) -> Step<()> {
 
 /// Keeps the listeners whose ports are free. One is enough.
 fn bind(session: &mut Session, wanted: Vec<Listener>) -> Step<Vec<Listener>> {
-    const ADDRESSES: [(&str, &str); 2] = [("tcp4", "127.0.0.1"), ("tcp6", "[::1]")];
-
     let mut bound: Vec<Listener> = Vec::new();
     for listener in &wanted {
         let local = listener.local;

@@ -98,6 +98,8 @@ mod verbs_tests;
 
 use std::sync::Arc;
 
+#[doc(hidden)]
+pub use ::replay::{Reading, ReadingKind};
 pub use api::schema::descriptions;
 pub use api::{Answer, ApiCall, ApiVerb, Discovered, PatchType, rows, yaml_document, yaml_documents, yaml_text};
 
@@ -134,6 +136,9 @@ pub struct Kubectl {
     pub seed: u64,
     /// For a kubectl in a container: what it has in place of the default kubeconfig.
     pub pod: Option<InPod>,
+    /// Whether the host wants to know which words of the output are ages, measurements or random.
+    #[doc(hidden)]
+    pub reports_readings: bool,
 }
 
 /// The order in which the evictions of a drain reach the API server. Real ones are sent side by side.

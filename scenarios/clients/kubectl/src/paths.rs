@@ -37,6 +37,8 @@ fn walk(files: &dyn Files, folder: &str, recursive: bool, found: &mut Vec<String
     entries.sort();
     for (name, is_folder) in entries {
         let path = format!("{folder}/{name}");
+        // Go's `filepath.Walk` does not follow a link to a folder.
+        let is_folder = is_folder && !files.is_link(&path);
         if is_folder && files.list(&path).is_some() {
             walk(files, &path, recursive, found);
         } else if is_folder {

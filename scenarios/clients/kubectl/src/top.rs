@@ -20,6 +20,7 @@ use super::flags::Args;
 use super::replay::{Session, Step};
 use super::tabwriter::Columns;
 use super::{ApiCall, ApiVerb};
+use crate::ReadingKind;
 
 /// Age from which a pod without metrics is an error of its own; Kubernetes: metricsCreationDelay, 2 min. [ns]
 const CREATION_DELAY: i64 = 120_000_000_000;
@@ -118,7 +119,7 @@ pub(crate) fn pods(session: &mut Session, args: &Args) -> Step<()> {
         let line = ["________".to_owned(), "________".to_owned()];
         table.extend([line, sum.cells()].map(|cells| [vec![String::new(); width - 2], cells.to_vec()].concat()));
     }
-    print(session, table);
+    print(session, table, width - 2);
     Ok(())
 }
 
@@ -164,7 +165,7 @@ pub(crate) fn nodes(session: &mut Session, args: &Args) -> Step<()> {
     for node in unknown {
         table.push([vec![node.to_owned()], vec!["<unknown>".to_owned(); 4]].concat());
     }
-    print(session, table);
+    print(session, table, 1);
     Ok(())
 }
 
@@ -227,7 +228,12 @@ fn head(args: &Args, titles: &[&str]) -> Vec<Vec<String>> {
 }
 
 /// Every cell ends with a tab upstream, so the last column is filled up, too.
-fn print(session: &mut Session, mut table: Vec<Vec<String>>) {
+fn print(session: &mut Session, mut table: Vec<Vec<String>>, first_usage: usize) {
+    for row in &table {
+        for column in first_usage..row.len() {
+            session.note_cell(ReadingKind::Usage, row, column);
+        }
+    }
     table.iter_mut().for_each(|row| row.push(String::new()));
     let text = Columns::default().lay_out(&table);
     session.print(&text);

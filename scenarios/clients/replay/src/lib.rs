@@ -96,6 +96,31 @@ pub struct Chunk {
     pub after_answer: usize,
 }
 
+/// A word of the output that depends on the moment or on chance, and not on what the user has written.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[doc(hidden)]
+pub struct Reading {
+    pub kind: ReadingKind,
+    pub word: String,
+    /// The word before it in its line, which tells it from an equal word elsewhere. Empty at the start of a line.
+    pub before: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[doc(hidden)]
+pub enum ReadingKind {
+    /// A word of a table's cell that has ages.
+    AgeInTable,
+    /// The same in the text of `kubectl describe`.
+    AgeInText,
+    /// Measured CPU or memory.
+    Usage,
+    /// A local address with a port that the user has left open.
+    LocalPort,
+    /// The part of a name that kubectl has made up: a random suffix, or a hash.
+    Random,
+}
+
 /// With `P::Error` in a field, `derive` would add a bound to the released implementations of [`Run`].
 pub type Errors<P> = Vec<<P as Program>::Error>;
 
@@ -113,6 +138,9 @@ pub struct Run<P: Program> {
     pub closed: Vec<usize>,
     /// What a program that is done has reported as errors.
     pub errors: Errors<P>,
+    /// A replay reports the same readings again.
+    #[doc(hidden)]
+    pub readings: Vec<Reading>,
 }
 
 /// Runs `program` from its start (or its resume point) with the recorded answers, up to its first unanswered call or
@@ -165,6 +193,8 @@ pub struct Replay<'a, P: Program> {
     resume: Option<Resume<P::Loop>>,
     /// Watches closed since the host last received a [`Run`].
     pub closed: Vec<usize>,
+    #[doc(hidden)]
+    pub readings: Vec<Reading>,
     host: Option<Host<'a, P>>,
 }
 
@@ -180,6 +210,7 @@ impl<'a, P: Program> Replay<'a, P> {
             stderr: Vec::new(),
             resume: None,
             closed: Vec::new(),
+            readings: Vec::new(),
             host,
         }
     }
@@ -249,6 +280,7 @@ impl<'a, P: Program> Replay<'a, P> {
     /// What the host has not received yet.
     fn unreported(&mut self, progress: Progress<P::Call>) -> Run<P> {
         Run {
+            readings: std::mem::take(&mut self.readings),
             progress,
             stdout: std::mem::take(&mut self.stdout),
             stderr: std::mem::take(&mut self.stderr),

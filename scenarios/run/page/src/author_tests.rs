@@ -11,8 +11,12 @@ fn typed(text: &str) -> Vec<String> {
 
 fn updated(text: &str, outputs: &[&str]) -> String {
     let outputs: Vec<(usize, String)> = outputs.iter().map(|output| (*output).to_owned()).enumerate().collect();
-    let once = update(&Page::parse(text).unwrap(), &outputs);
-    assert_eq!(update(&Page::parse(&once).unwrap(), &outputs), once, "a second update changes nothing");
+    let once = update(&Page::parse(text).unwrap(), &outputs, &crate::Generated::default());
+    assert_eq!(
+        update(&Page::parse(&once).unwrap(), &outputs, &crate::Generated::default()),
+        once,
+        "a second update changes nothing"
+    );
     once
 }
 
@@ -146,7 +150,7 @@ proptest! {
         }
         let page = Page::parse(&text).unwrap();
         let outputs: Vec<(usize, String)> = outputs.into_iter().enumerate().collect();
-        let once = update(&page, &outputs);
+        let once = update(&page, &outputs, &crate::Generated::default());
         let mut left = once.lines();
         let of_author = blocks.iter().flat_map(|(_, lines)| lines).filter(|(typed, _)| *typed);
         for (_, line) in of_author {
@@ -159,7 +163,7 @@ proptest! {
         let again = Page::parse(&once).unwrap();
         let typed = |page: &Page| page.commands().map(|command| command.text.clone()).collect::<Vec<_>>();
         prop_assert_eq!(typed(&again), typed(&page), "{}\nnow\n{}", text, once);
-        let twice = update(&again, &outputs);
+        let twice = update(&again, &outputs, &crate::Generated::default());
         prop_assert!(twice == once, "{text}\nonce\n{once}\ntwice\n{twice}");
     }
 }

@@ -1,6 +1,36 @@
 //! Outputs as pages show them, against what commands print.
 
-use crate::{Comparison, Reason, compare};
+use crate::{Comparison, Form, Generated, Reason};
+
+/// Compares as after a run that has generated the values in these tests' printed outputs.
+fn compare(shown: &str, printed: &str, command: &str) -> Comparison {
+    let mut generated = Generated::default();
+    for part in ["7cd5cff77d", "2rpgx", "8xk2m"] {
+        generated.add_value(part, Form::NamePart);
+    }
+    for address in ["10.96.0.10", "10.0.0.3", "10.0.0.4"] {
+        generated.add_value(address, Form::Address);
+    }
+    for (before, age) in [("0", "2s"), ("2", "5s"), ("<unset>", "9s"), ("10.0.0.3:80,10.0.0.4:80", "14s")] {
+        generated.add_reading(before, age, Form::Duration);
+    }
+    generated.add_day("2026-01-01T00:00:00Z", "Thu, 01 Jan 2026 00:00:00 +0000");
+    crate::compare(shown, printed, command, &generated)
+}
+
+#[test]
+fn values_that_only_look_generated_are_compared() {
+    for (shown, printed) in [
+        ("period: 3s", "period: 2s"),
+        ("Server: 10.96.0.1", "Server: 10.96.0.100"),
+        ("web-x7k2p", "web-https"),
+        ("web-x7k2p: <none>", "web-2rpgx: 10.0.0.3"),
+        ("2019-12-02T15:20:11Z", "2030-01-01T00:00:00Z"),
+    ] {
+        assert_eq!(reason(shown, printed), "unknown", "{shown}");
+    }
+    assert_eq!(reason("web-x7k2p at 10.0.[..]", "web-2rpgx at 10.0.0.3"), "SameButGenerated");
+}
 
 fn reason(shown: &str, printed: &str) -> String {
     match compare(shown, printed, "kubectl get pods") {

@@ -10,8 +10,8 @@ fn commands(text: &str) -> Vec<(usize, String)> {
 /// The page with new outputs, which a second update must leave as it is.
 fn updated(text: &str, outputs: &[&str]) -> String {
     let outputs: Vec<(usize, String)> = outputs.iter().map(|output| (*output).to_owned()).enumerate().collect();
-    let once = update(&Page::parse(text).unwrap(), &outputs);
-    assert_eq!(update(&Page::parse(&once).unwrap(), &outputs), once);
+    let once = update(&Page::parse(text).unwrap(), &outputs, &crate::Generated::default());
+    assert_eq!(update(&Page::parse(&once).unwrap(), &outputs, &crate::Generated::default()), once);
     once
 }
 

@@ -75,7 +75,7 @@ mod variation;
 mod vocabulary;
 
 pub use code_blocks::{CodeBlock, code_blocks};
-pub use compare::{Comparison, Reason, compare, distance, is_alike, renamed};
+pub use compare::{Comparison, Form, Generated, Reason, compare, distance, is_alike, renamed};
 pub use directive::{Directive, DirectiveError, HiddenBlock};
 pub use exercise::{Check, Exercise};
 pub use forms::{ANCESTORS, Part, Scenario, Site, TooLarge, from_asciidoc, from_hugo, from_scenario, needs_site};
@@ -93,4 +93,4 @@ pub use typography::straightened;
 pub use untyped::{Omission, Untyped};
 pub use update::{Edit, as_one_block, edits, update};
 pub use urls::{UrlFinder, UrlUse};
-pub use variables::{open_variables, variables};
+pub use variables::variables;

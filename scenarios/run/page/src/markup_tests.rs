@@ -25,9 +25,9 @@ fn what_a_click_runs_is_typed() {
 #[test]
 fn an_update_keeps_the_actions() {
     let outputs = [(0, "a".to_owned()), (3, "b".to_owned())];
-    let new = update(&Page::parse(CLICKED).unwrap(), &outputs);
+    let new = update(&Page::parse(CLICKED).unwrap(), &outputs, &crate::Generated::default());
     assert_eq!(new, CLICKED.replace("interrupt}}\n", "interrupt}}\n\n```text\nb\n```\n"));
-    assert_eq!(update(&Page::parse(&new).unwrap(), &outputs), new);
+    assert_eq!(update(&Page::parse(&new).unwrap(), &outputs, &crate::Generated::default()), new);
 }
 
 const MDX: &str = "import Tabs from '@theme/Tabs';\n\n<Tabs\n  groupId=\"os\">\n  <TabItem value=\"w\" label=\"Windows\">\n\
@@ -43,7 +43,7 @@ fn one_tab_is_taken_and_the_others_are_counted() {
     let mkdocs = "=== \"A\"\n\n    ```sh\n    ls a\n    ```\n\n=== \"B\"\n    ```sh\n    ls b\n    ```\n\n\
         !!! note\n    ```sh\n    ls c\n    ```\n";
     assert_eq!(typed(mkdocs), ["ls a", "ls c"]);
-    let new = update(&Page::parse(mkdocs).unwrap(), &[(0, "x".to_owned())]);
+    let new = update(&Page::parse(mkdocs).unwrap(), &[(0, "x".to_owned())], &crate::Generated::default());
     assert!(new.contains("ls a\n    ```\n\n    ```text\n    x\n    ```\n\n=== \"B\""), "{new}");
 }
 

@@ -22,8 +22,10 @@ struct Shell {
     opened_by: Option<usize>,
 }
 
-/// Sets the place of each command. A heading ends the shells opened above it, unless their prompt comes again.
+/// Sets the place of each command. A heading ends the shells opened above it, unless their prompt comes again or
+/// their `exit` is still to come.
 pub(crate) fn set(steps: &mut [Step], reading: &Reading<'_>) {
+    let exits = list_coming_exits(steps);
     let mut shells = Shells::default();
     let mut new_section = false;
     let mut number = 0;
@@ -44,12 +46,12 @@ pub(crate) fn set(steps: &mut [Step], reading: &Reading<'_>) {
             others.insert(left, if new_section { Shell::default() } else { shells.now });
             shells.now = others.remove(&terminal).unwrap_or_default();
         }
-        shells.follow(&command.prompt, std::mem::take(&mut new_section));
-        let line = command.text.lines().next().unwrap_or_default();
-        let words: Vec<&str> = line.split(" #").next().unwrap_or_default().split_whitespace().collect();
-        let words = if words.first() == Some(&"sudo") { &words[1..] } else { &words[..] };
+        let ends_shell = std::mem::take(&mut new_section) && !exits[number];
+        let was_in_container = shells.now.place == Place::Container;
+        shells.follow(&command.prompt, ends_shell);
+        let words = list_words(command);
         let program = words.first().copied().unwrap_or_default();
-        let outside = OUTSIDE.contains(&program) || program == "watch" && line.contains("kubectl");
+        let outside = is_outside(&words);
         if outside {
             shells.now = Shell::default();
         }
@@ -61,11 +63,45 @@ pub(crate) fn set(steps: &mut [Step], reading: &Reading<'_>) {
         shells.typed(&command.prompt, shell);
         if matches!(program, "exit" | "logout") {
             shells.now = Shell::default();
-        } else if let Some(place) = opens(words) {
+        } else if let Some(place) = opens(&words) {
             shells.open(place, number);
         }
+        command.is_place_guessed = ends_shell && was_in_container && !outside && shell.place == Place::Machine;
         (command.place, command.opened_by) = (shell.place, shell.opened_by);
         number += 1;
+    }
+}
+
+/// For each command, whether its terminal gets an `exit` before any command that leaves the present shell otherwise.
+fn list_coming_exits(steps: &[Step]) -> Vec<bool> {
+    let mut by_terminal = BTreeMap::new();
+    let mut exits = Vec::new();
+    for step in steps.iter().rev() {
+        let Step::Command(command) = step else { continue };
+        let words = list_words(command);
+        let is_coming = by_terminal.entry(&command.terminal).or_insert(false);
+        if matches!(words[..], ["exit" | "logout", ..]) {
+            *is_coming = true;
+        } else if is_outside(&words) || opens(&words).is_some() {
+            *is_coming = false;
+        }
+        exits.push(*is_coming);
+    }
+    exits.reverse();
+    exits
+}
+
+/// The words of a command's first line, without `sudo` and without a comment.
+fn list_words(command: &Command) -> Vec<&str> {
+    let words = command.text.lines().take(1).flat_map(str::split_whitespace);
+    words.skip_while(|word| *word == "sudo").take_while(|word| !word.starts_with('#')).collect()
+}
+
+fn is_outside(words: &[&str]) -> bool {
+    match words {
+        ["watch", rest @ ..] => rest.iter().any(|word| word.contains("kubectl")),
+        [program, ..] => OUTSIDE.contains(program),
+        [] => false,
     }
 }
 

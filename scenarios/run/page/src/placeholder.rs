@@ -42,10 +42,12 @@ pub fn placeholders(command: &str) -> Vec<Placeholder> {
     let mut start = 0;
     // In a here-document, capitals are the names of variables.
     let mut in_document = false;
+    let variables = crate::programs::variables(command);
     for line in command.split_inclusive('\n') {
         let code = if line.starts_with('#') { "" } else { line.split(" #").next().unwrap_or_default() };
-        let mut ranges: Vec<Range<usize>> =
-            in_brackets(code).chain(in_capitals(code).filter(|_| !in_document)).collect();
+        let mut ranges: Vec<Range<usize>> = in_brackets(code)
+            .chain(in_capitals(code).filter(|range| !in_document && !variables.contains(&code[range.clone()])))
+            .collect();
         let is_meant = |range: &Range<usize>| HTML.contains(&&code[range.clone()]) || is_text(code, range);
         ranges.extend(in_angles(code).filter(|range| !code.contains("</") && !is_meant(range)));
         in_document |= code.contains("<<") && !code.contains("<<<");

@@ -146,7 +146,7 @@ fn is_report(line: &str) -> bool {
 /// A line without what differs from run to run.
 fn form(line: &str) -> String {
     let mut form = String::with_capacity(line.len());
-    for c in compare::without_generated(line).split_whitespace().flat_map(|word| word.chars().chain([' '])) {
+    for c in compare::outline(line).split_whitespace().flat_map(|word| word.chars().chain([' '])) {
         let number = c.is_ascii_digit();
         if !number || !form.ends_with('0') {
             form.push(if number { '0' } else { c });

@@ -68,8 +68,11 @@ pub struct Command {
     pub inline: bool,
     /// Whether Ctrl-C is pressed before it: `{{exec interrupt}}`.
     pub interrupts: bool,
-    /// Whether the page has no-break spaces in the place of some of its blanks.
+    /// Whether the page has colour codes in it, or no-break spaces in the place of some of its blanks.
     pub pasted: bool,
+    /// Whether only a heading says that the reader has left a container's shell before it.
+    #[doc(hidden)]
+    pub is_place_guessed: bool,
     /// The lines in which a transcript below has it again, with its output.
     #[doc(hidden)]
     pub repeated: Range<usize>,

@@ -148,7 +148,7 @@ fn lines_below_cat_are_typed_into_it() {
     let page = "```\n$ cat > pod.yaml\nkind: Pod\n^D\n$ kubectl apply -f pod.yaml\n```\n";
     let commands = commands(page);
     assert_eq!((commands[0].input.as_deref(), &commands[0].shown), (Some("kind: Pod\n"), &None));
-    assert_eq!(crate::update(&Page::parse(page).unwrap(), &[(0, String::new())]), page);
+    assert_eq!(crate::update(&Page::parse(page).unwrap(), &[(0, String::new())], &crate::Generated::default()), page);
 }
 
 #[test]

@@ -1,4 +1,18 @@
-//! Quotes and dashes that a word processor or a blog has put in the place of those that were typed.
+//! Quotes and dashes that a word processor or a blog has put in the place of those that were typed, and the colour
+//! codes that come with a text that is copied from a terminal.
+
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+/// The text without the escape sequences that set colours, clear lines or name a terminal's window.
+pub(crate) fn remove_colours(text: &str) -> Cow<'_, str> {
+    static SEQUENCE: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"\x1b(?:\[[0-?]*[@-~]|\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\(B)").expect("the pattern is valid")
+    });
+    if text.contains('\x1b') { SEQUENCE.replace_all(text, "") } else { Cow::Borrowed(text) }
+}
 
 /// The command with straight quotes and hyphens; `None` if it has them. Text in straight quotes, comments and
 /// here-documents stay, and so does an apostrophe.

@@ -11,7 +11,7 @@ use crate::markup::Cleaned;
 use crate::reading::Reading;
 use crate::session::Typed;
 use crate::vocabulary::Vocabulary;
-use crate::{Comparison, Page, Reason, compare, printed, programs, session, shown};
+use crate::{Comparison, Generated, Page, Reason, compare, printed, programs, session, shown};
 
 /// Stands for lines of an output that would be read as something else, and for an output that is empty now, where the
 /// next block would be taken for it.
@@ -28,11 +28,11 @@ const ELISION: &str = "...";
 /// In a script without prompts, lines below a command are replaced only if they are surely its output: they have a form
 /// in which only programs write, or equal what it has printed. Others may be typed. They stay, and the outputs of the
 /// block are written below it.
-pub fn update(page: &Page, outputs: &[(usize, String)]) -> String {
+pub fn update(page: &Page, outputs: &[(usize, String)], generated: &Generated) -> String {
     let body = page.text.strip_prefix('\u{feff}').unwrap_or(&page.text);
     let mut text = page.text[..page.text.len() - body.len()].to_owned();
     let mut from = 0;
-    for (range, new) in &replacements(page, body, outputs) {
+    for (range, new) in &replacements(page, body, outputs, generated) {
         text.push_str(&body[from..range.start]);
         text.push_str(new);
         from = range.end;
@@ -48,7 +48,7 @@ pub struct Edit {
 }
 
 /// What [`update`] changes in a page that ends with a line end, in the order of the page.
-pub fn edits(page: &Page, outputs: &[(usize, String)]) -> Vec<Edit> {
+pub fn edits(page: &Page, outputs: &[(usize, String)], generated: &Generated) -> Vec<Edit> {
     let body = page.text.strip_prefix('\u{feff}').unwrap_or(&page.text);
     let lines = Lines::new(body);
     let number = |at: usize| if at == body.len() { lines.count() + 1 } else { lines.number(at) };
@@ -60,18 +60,24 @@ pub fn edits(page: &Page, outputs: &[(usize, String)]) -> Vec<Edit> {
         }
         line => Edit { lines: line..number(range.end), text },
     };
-    replacements(page, body, outputs).into_iter().map(edit).collect()
+    replacements(page, body, outputs, generated).into_iter().map(edit).collect()
 }
 
 /// What replaces which bytes of a page's text without its byte order mark, in their order.
-fn replacements(page: &Page, body: &str, outputs: &[(usize, String)]) -> Vec<(Range<usize>, String)> {
+fn replacements(
+    page: &Page,
+    body: &str,
+    outputs: &[(usize, String)],
+    generated: &Generated,
+) -> Vec<(Range<usize>, String)> {
     let cleaned = Cleaned::new(body);
     let reading = Reading::new(&cleaned);
     let mut vocabulary = reading.vocabulary.clone();
     vocabulary.variables.extend(outputs.iter().flat_map(|(_, output)| programs::variables(output)));
     let printed = outputs.iter().map(|(number, output)| (*number, printed(output))).collect();
     let hidden = page.commands().enumerate().filter(|(_, command)| command.shown.is_none()).map(|(at, _)| at).collect();
-    let mut update = Update { reading, vocabulary, printed, hidden, edits: Vec::new(), longer: BTreeMap::new() };
+    let mut update =
+        Update { reading, vocabulary, printed, generated, hidden, edits: Vec::new(), longer: BTreeMap::new() };
     let mut first = 0;
     for block in 0..update.reading.sessions.len() {
         if update.reading.sessions[block].repeats.is_empty() {
@@ -104,6 +110,7 @@ struct Update<'a> {
     reading: Reading<'a>,
     vocabulary: Vocabulary<'a>,
     printed: BTreeMap<usize, Vec<&'a str>>,
+    generated: &'a Generated,
     /// Commands without a shown output, perhaps because a directive skips it.
     hidden: BTreeSet<usize>,
     /// What replaces which bytes.
@@ -164,7 +171,8 @@ impl<'a> Update<'a> {
             // What stands below is the output of the last command at least.
             if let Some(own) = self.printed.get(&(first + last)).filter(|_| !skipped) {
                 let all = (first..=first + last).filter_map(|at| self.printed.get(&at)).flatten().copied().collect();
-                let only_own = below.is_some_and(|below| shows_only(&self.reading.block(below).content, own, &all));
+                let only_own = below
+                    .is_some_and(|below| shows_only(&self.reading.block(below).content, own, &all, self.generated));
                 self.below(number, below, if only_own { own.clone() } else { all });
             }
             return;
@@ -203,8 +211,10 @@ impl<'a> Update<'a> {
         session.script
             && (first..).zip(&session.commands).any(|(at, command)| {
                 let shown = command.output_in(block);
-                let is_output =
-                    |lines| is_still_true(shown, lines) || printed::is_output(printed::below_comments(shown), lines);
+                let is_output = |lines| {
+                    is_still_true(shown, lines, self.generated)
+                        || printed::is_output(printed::below_comments(shown), lines)
+                };
                 self.printed.get(&at).is_some_and(|lines| !is_output(lines))
             })
     }
@@ -218,7 +228,7 @@ impl<'a> Update<'a> {
             return;
         }
         let shown = command.output_in(block);
-        if shown == lines || is_still_true(shown, &lines) {
+        if shown == lines || is_still_true(shown, &lines, self.generated) {
             return;
         }
         let comments = comments_of_author(shown, &lines, session.script);
@@ -305,7 +315,7 @@ impl<'a> Update<'a> {
             return;
         };
         let shown = self.reading.block(below);
-        if trimmed(shown.content.clone()) == lines || is_still_true(&shown.content, &lines) {
+        if trimmed(shown.content.clone()) == lines || is_still_true(&shown.content, &lines, self.generated) {
             return;
         }
         let fence = Fence::of(&self.reading.outline.lines, shown);
@@ -381,8 +391,8 @@ impl<'a> Update<'a> {
 }
 
 /// Whether an output that the author has shortened is still right.
-fn is_still_true(shown: &[&str], lines: &[&str]) -> bool {
-    compare::is_shortened(shown) && !differs(&compare(&shown.join("\n"), &lines.join("\n"), ""))
+fn is_still_true(shown: &[&str], lines: &[&str], generated: &Generated) -> bool {
+    compare::is_shortened(shown) && !differs(&compare(&shown.join("\n"), &lines.join("\n"), "", generated))
 }
 
 /// Number of the first shown lines that are comments of the author, and not printed.
@@ -396,11 +406,11 @@ fn comments_of_author(shown: &[&str], lines: &[&str], script: bool) -> usize {
 }
 
 /// Whether an output below several commands is that of the last one, and not of `all`.
-fn shows_only(shown: &[&str], own: &Vec<&str>, all: &Vec<&str>) -> bool {
-    let compared = |lines: &[&str]| compare(&shown.join("\n"), &lines.join("\n"), "");
+fn shows_only(shown: &[&str], own: &Vec<&str>, all: &Vec<&str>, generated: &Generated) -> bool {
+    let compared = |lines: &[&str]| compare(&shown.join("\n"), &lines.join("\n"), "", generated);
     let of_last = match compared(own) {
         Comparison::Differs { reason, .. } => {
-            matches!(reason, Some(Reason::OlderKubernetes { .. } | Reason::OtherNodes))
+            matches!(reason, Some(Reason::OlderKubernetes { .. } | Reason::OtherNodes | Reason::OtherPlacement))
         }
         _ => true,
     };

@@ -7,8 +7,8 @@ use crate::{Page, update};
 
 fn updated(text: &str, outputs: &[&str]) -> String {
     let outputs: Vec<(usize, String)> = outputs.iter().map(|output| (*output).to_owned()).enumerate().collect();
-    let once = update(&Page::parse(text).unwrap(), &outputs);
-    let twice = update(&Page::parse(&once).unwrap(), &outputs);
+    let once = update(&Page::parse(text).unwrap(), &outputs, &crate::Generated::default());
+    let twice = update(&Page::parse(&once).unwrap(), &outputs, &crate::Generated::default());
     assert_eq!(once, twice, "a second update changes nothing");
     once
 }
@@ -147,10 +147,10 @@ proptest! {
             .enumerate()
             .filter_map(|(at, command)| Some((at, command.shown.as_ref()?.text.clone())))
             .collect();
-        prop_assert_eq!(update(&page, &shown), &*text);
+        prop_assert_eq!(update(&page, &shown, &crate::Generated::default()), &*text);
 
         let outputs: Vec<(usize, String)> = outputs.into_iter().enumerate().collect();
-        let once = update(&page, &outputs);
+        let once = update(&page, &outputs, &crate::Generated::default());
         let again = Page::parse(&once).unwrap();
         let typed = |page: &Page| page.commands().map(|command| command.text.clone()).collect::<Vec<_>>();
         prop_assert_eq!(typed(&again), typed(&page), "{}", once);
@@ -158,7 +158,7 @@ proptest! {
         for line in page.commands().flat_map(|command| command.text.lines()) {
             prop_assert!(left.any(|kept| kept.contains(line.trim())), "lost: {line}\n{text}\nnow\n{once}");
         }
-        prop_assert_eq!(update(&again, &outputs), once);
+        prop_assert_eq!(update(&again, &outputs, &crate::Generated::default()), once);
     }
 
     #[test]
@@ -176,7 +176,7 @@ proptest! {
                     crate::fill(&placeholder, &[printed.clone(), text.clone()]);
                 }
             }
-            update(&page, &[(0, printed.clone()), (1, text.clone())]);
+            update(&page, &[(0, printed.clone()), (1, text.clone())], &crate::Generated::default());
         }
         crate::placeholders(&text);
     }

@@ -13,6 +13,7 @@ use super::super::ApiVerb;
 use super::super::builder::CHUNK;
 use super::super::go_sort;
 use super::super::replay::{Session, Step, attempt};
+use crate::ReadingKind;
 
 /// Lists and formats the events about an object. A refused list is ignored.
 pub(super) fn of(session: &mut Session, kind: &str, object: &Value) -> Step<String> {
@@ -30,10 +31,11 @@ pub(super) fn of(session: &mut Session, kind: &str, object: &Value) -> Step<Stri
         limit: Some(CHUNK),
         ..Resource::EVENTS.call(ApiVerb::List, namespace)
     };
-    match attempt(session.list(call))? {
-        Ok(found) => Ok(lay_out(found.items().collect(), session.now())),
-        Err(_) => Ok(String::new()),
+    let Ok(found) = attempt(session.list(call))? else { return Ok(String::new()) };
+    for event in found.items() {
+        session.note_reading(ReadingKind::AgeInText, text(event, "/reason"), &interval(event, session.now()));
     }
+    Ok(lay_out(found.items().collect(), session.now()))
 }
 
 /// The uid in events about an object: those about a static pod have that of its manifest, which its mirror has in an

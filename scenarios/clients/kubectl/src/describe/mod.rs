@@ -24,7 +24,7 @@ pub(crate) mod template;
 mod volumes;
 mod workload;
 
-use api::duration::rfc1123z;
+use api::duration::{human, parse_time, rfc1123z};
 use api::json::{list, name, pairs, text};
 use serde_json::Value;
 
@@ -33,7 +33,7 @@ use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
 use super::info::Info;
 use super::replay::{Session, Step, attempt};
-use super::{get, manifest, tabwriter};
+use super::{ReadingKind, get, manifest, tabwriter};
 
 pub(crate) const FLAGS: &[Flag] = &[
     ("selector", 'l', Takes::Text),
@@ -97,9 +97,22 @@ fn names_with_prefix(session: &mut Session, args: &Args) -> Step<Vec<Info>> {
     Ok(infos)
 }
 
+/// Reports how long the deletion of an object has lasted, and how long a Job has run.
+fn note_durations(session: &mut Session, object: &Value) {
+    let read_time = |pointer: &str| parse_time(object.pointer(pointer)?.as_str()?);
+    if let Some(deletion) = read_time("/metadata/deletionTimestamp") {
+        let lasts = human(session.now().saturating_sub(deletion));
+        session.note_reading(ReadingKind::AgeInText, "(lasts", &format!("{lasts})"));
+    }
+    if let Some((start, end)) = read_time("/status/startTime").zip(read_time("/status/completionTime")) {
+        session.note_reading(ReadingKind::AgeInText, "Duration:", &human(end.saturating_sub(start)));
+    }
+}
+
 /// The submodules describe an object without its events, which are added here.
 fn describe_one(session: &mut Session, info: &Info, with_events: bool) -> Step<String> {
     let object = session.get(&info.resource, info.namespace.as_deref(), &info.name)?;
+    note_durations(session, object);
     let mut text = match info.resource.plural {
         "pods" => pod::describe(object, session.now()),
         "deployments" => workload::deployment(session, object)?,

@@ -140,15 +140,16 @@ fn pods(session: &mut Session, node: &Value, out: &mut String) -> Step<()> {
         pods.iter().map(|pod| objects::from_json::pod_spec(pod["spec"].clone()).unwrap_or_default()).collect();
     for (pod, spec) in pods.iter().zip(&specs) {
         let of = |side: Side, resource: &str| shown(side.of_pod(spec).remove(resource).unwrap_or_default(), resource);
+        let memory_limit = of(Side::Limits, "memory");
+        let age = age(text(pod, "/metadata/creationTimestamp"), session.now());
+        session.note_reading(crate::ReadingKind::AgeInText, &memory_limit, &age);
         out.push_str(&format!(
-            "  {}\t{}\t\t{}\t{}\t{}\t{}\t{}\n",
+            "  {}\t{}\t\t{}\t{}\t{}\t{memory_limit}\t{age}\n",
             namespace(pod),
             name(pod),
             of(Side::Requests, "cpu"),
             of(Side::Limits, "cpu"),
             of(Side::Requests, "memory"),
-            of(Side::Limits, "memory"),
-            age(text(pod, "/metadata/creationTimestamp"), session.now())
         ));
     }
     out.push_str("Allocated resources:\n  (Total limits may be over 100 percent, i.e., overcommitted.)\n");

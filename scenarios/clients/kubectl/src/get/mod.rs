@@ -157,6 +157,7 @@ fn print_tables(session: &mut Session, args: &Args, found: &[Found], no_failure:
         }
         sort::sort(args, &mut objects)?;
         let mut table = Table::new(&first.resource, Options::of(args, several || args.bool("show-kind")));
+        table.note_ages(session, &objects, None);
         let text = table.print(&objects, None, session.now());
         if printed && !args.bool("no-headers") {
             session.print("\n");

@@ -9,6 +9,8 @@ use serde_json::Value;
 
 use super::super::flags::Args;
 use super::super::tabwriter::Columns;
+use crate::ReadingKind;
+use crate::replay::Session;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Options {
@@ -58,6 +60,25 @@ impl Table {
         }
         rows.extend(objects.iter().map(|object| self.row(object, event, now)));
         self.columns.lay_out(&rows)
+    }
+
+    /// Reports the cells that would differ at a much later time, and how long a Job has run.
+    pub fn note_ages(&self, session: &mut Session, objects: &[&Value], event: Option<&str>) {
+        /// Ten years. [ns]
+        const LATER: i64 = 10 * 365 * 86_400 * 1_000_000_000;
+        if !session.process().program.reports_readings {
+            return;
+        }
+        let duration = self.header().iter().position(|heading| self.resource.kind == "Job" && heading == "DURATION");
+        for object in objects {
+            let row = self.row(object, event, session.now());
+            let later = self.row(object, event, session.now().saturating_add(LATER));
+            for (column, cell) in row.iter().enumerate() {
+                if later.get(column) != Some(cell) || duration == Some(column) {
+                    session.note_cell(ReadingKind::AgeInTable, &row, column);
+                }
+            }
+        }
     }
 
     /// Whether the header is still to be printed; it then counts as printed.

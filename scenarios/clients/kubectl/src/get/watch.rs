@@ -86,7 +86,10 @@ fn follow(session: &mut Session, args: &Args, mut state: GetWatch) -> Step<()> {
 
 fn print(session: &mut Session, args: &Args, table: &mut Table, objects: &[&Value], event: &str) -> Step<()> {
     let text = match Format::of_get(session, args)? {
-        None => table.print(objects, Some(event), session.now()),
+        None => {
+            table.note_ages(session, objects, Some(event));
+            table.print(objects, Some(event), session.now())
+        }
         Some(Format::CustomColumns { columns, no_headers }) => {
             let no_headers = no_headers || objects.is_empty() || !table.take_header();
             let list = json!({"kind": "List", "items": objects});

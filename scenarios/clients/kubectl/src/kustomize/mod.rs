@@ -183,7 +183,14 @@ fn build_with(session: &mut Session, folder: &str, reach: Reach) -> Result<Vec<V
     let mut build = Build::new(session.files, reach);
     let built = build.all(folder);
     build.warnings.iter().for_each(|warning| session.error_line(warning));
-    Ok(built?.into_iter().map(|item| item.object).collect())
+    let built = built?;
+    // Versions of kustomize compute different hashes for the same content.
+    for item in built.iter().filter(|item| item.is_hashed) {
+        if let Some((_, hash)) = item.name().rsplit_once('-') {
+            session.note_reading(crate::ReadingKind::Random, "", hash);
+        }
+    }
+    Ok(built.into_iter().map(|item| item.object).collect())
 }
 
 /// The objects that `kubectl kustomize` prints for a folder.

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use api::json::{integer, list, text};
 use api::resources::Resource;
 use kernel::Seed;
+use replay::{Reading, ReadingKind};
 use serde_json::Value;
 
 use super::errors::Failure;
@@ -109,13 +110,17 @@ impl<'a, 'f> Session<'a, 'f> {
     /// Five random characters for the end of a name.
     pub fn suffix(&mut self) -> String {
         self.suffixes += 1;
-        objects::suffix::suffix(&mut Seed(self.process().program.seed).rng(0, 0, 0, self.suffixes))
+        let suffix = objects::suffix::suffix(&mut Seed(self.process().program.seed).rng(0, 0, 0, self.suffixes));
+        self.note_reading(ReadingKind::Random, "", &suffix);
+        suffix
     }
 
     /// A random number for the name of a temporary file.
     pub fn file_number(&mut self) -> u64 {
         self.suffixes += 1;
-        Seed(self.process().program.seed).rng(0, 2, 0, self.suffixes).below(1 << 32)
+        let number = Seed(self.process().program.seed).rng(0, 2, 0, self.suffixes).below(1 << 32);
+        self.note_reading(ReadingKind::Random, "", &number.to_string());
+        number
     }
 
     /// The numbers below `count` in a random order. It is the same when the process is resumed at this time.
@@ -126,6 +131,24 @@ impl<'a, 'f> Session<'a, 'f> {
             order.swap(last, rng.below(last as u64 + 1) as usize);
         }
         order
+    }
+
+    /// Reports the words of a text that kubectl prints behind the text `before`.
+    pub fn note_reading(&mut self, kind: ReadingKind, before: &str, text: &str) {
+        if !self.process().program.reports_readings {
+            return;
+        }
+        let mut before = before.split_whitespace().next_back().unwrap_or("");
+        for word in text.split_whitespace() {
+            self.replay.readings.push(Reading { kind, word: word.to_owned(), before: before.to_owned() });
+            before = word;
+        }
+    }
+
+    /// Reports the words of one cell of a row.
+    pub fn note_cell(&mut self, kind: ReadingKind, row: &[String], column: usize) {
+        let before = row[..column].iter().rfind(|cell| !cell.is_empty());
+        self.note_reading(kind, before.map_or("", String::as_str), &row[column]);
     }
 
     pub fn print(&mut self, text: &str) {

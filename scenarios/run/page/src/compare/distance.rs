@@ -18,7 +18,7 @@ pub fn distance(shown: &str, printed: &str) -> usize {
 fn facts(output: &str) -> (BTreeMap<String, usize>, usize) {
     let (mut facts, mut count) = (BTreeMap::new(), 0);
     let mut add = |fact: String| *facts.entry(fact).or_insert(0) += 1;
-    for part in Text::as_printed(output).without_generated().parts {
+    for part in Text::new(output).outline().parts {
         match part {
             Part::Line { text, .. } if is_elision(&text) || is_comment(&text) => {}
             Part::Line { text, .. } => add(text),

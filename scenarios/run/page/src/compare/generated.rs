@@ -1,96 +1,184 @@
-//! What differs between two clusters in which the same commands were typed.
+//! The values that a run has generated. Only where the run has printed such a value may a lesson show another.
 
-use std::net::Ipv4Addr;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::LazyLock;
 
 use regex::Regex;
 
-/// Random parts of names have no vowels and none of 0, 1, 3 (apimachinery `util/rand`); hashes of templates neither.
-/// Those of older versions are decimal numbers.
-const RANDOM: &str = "[bcdfghjklmnpqrstvwxz2456789]";
+use super::form::{Form, compile};
 
-/// What is generated, in the order in which it is looked for, with what stands for it.
-static GENERATED: LazyLock<Vec<(Regex, &'static str)>> = LazyLock::new(|| {
-    let day = "(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)";
-    let month = "(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)";
-    let clock = r"\d\d:\d\d:\d\d(?:\.\d+)?";
-    let patterns = [
-        ("[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}".to_owned(), "UID"),
-        (format!(r"\d{{4}}-\d\d-\d\d[T ]{clock}(?:Z| ?[+-]\d\d:?\d\d)?"), "TIME"),
-        (format!(r"{day}, \d\d {month} \d{{4}} {clock} [+-]\d{{4}}"), "TIME"),
-        (format!(r"{day} {month} +\d+ {clock}(?: [AP]M)?(?: [A-Z]{{3,4}})? \d{{4}}"), "TIME"),
-        (format!(r"{month} +\d+ (?:\d\d:\d\d|\d{{4}})\b"), "TIME"),
-        (r"\b(?:containerd|cri-o|docker|docker-pullable)://\S+".to_owned(), "CONTAINER"),
-        (r"\bsha256:[0-9a-f]+".to_owned(), "DIGEST"),
-        (r"(?:127\.0\.0\.1|\[::1\]):\d{5}\b".to_owned(), "LOCAL"),
-        (r"\b\d{1,3}(?:\.\d{1,3}){3}\b".to_owned(), "ADDRESS"),
-        (format!(r"-(?:{RANDOM}{{6,10}}|[0-9a-f]{{8,10}}|\d{{8,10}})-[0-9a-z]{{5}}\b"), "-RANDOM"),
-        (format!(r"-(?:{RANDOM}{{8,10}}|\d{{8,10}})\b"), "-RANDOM"),
-        (format!(r"-{RANDOM}{{5}}\b"), "-RANDOM"),
-        (r"\b(?:\d+(?:\.\d+)?(?:ms|[smhdy]))+\b|<unknown>|<invalid>".to_owned(), "AGE"),
-        (r"\b3[0-2]\d{3}(/(?:TCP|UDP|SCTP))".to_owned(), "PORT$1"),
-        (r":3[0-2]\d{3}\b".to_owned(), ":PORT"),
-        // Older versions print times without quotes.
-        (r#""(TIME|UID)""#.to_owned(), "$1"),
-        (r#"\b(resourceVersion|generation|observedGeneration): "?\d+"?"#.to_owned(), "$1: NUMBER"),
-    ];
-    patterns.into_iter().filter_map(|(pattern, name)| Some((Regex::new(&pattern).ok()?, name))).collect()
-});
+/// Finds times, and durations with the precision of a stopwatch. Programs read these from the clock, so no object of
+/// the cluster has them.
+static OF_CLOCK: LazyLock<Regex> =
+    LazyLock::new(|| compile(&format!(r"{}|(\b(?:\d+m)?\d+\.\d{{3,}}[mµ]?s\b)", Form::Time.pattern())));
 
-/// Columns whose values belong to the machines or to the moment.
-const COLUMNS: &[&str] = &[
-    "AGE",
-    "CONTAINER-RUNTIME",
-    "CPU(cores)",
-    "CPU%",
-    "CPU(%)",
-    "KERNEL-VERSION",
-    "LAST SEEN",
-    "MEMORY(bytes)",
-    "MEMORY%",
-    "MEMORY(%)",
-    "NODE",
-    "OS-IMAGE",
-];
+#[derive(Clone, Debug, Default)]
+pub struct Generated {
+    values: BTreeMap<String, Form>,
+    /// The lengths of the values, so that only a few ends are tried at each word. [bytes]
+    lengths: BTreeSet<usize>,
+    /// Words that are generated only behind a certain word: an age of `10m` is no CPU request of `10m`.
+    readings: BTreeMap<String, BTreeMap<String, Form>>,
+    /// The days of the run, each in several spellings.
+    days: BTreeSet<String>,
+    /// The times and durations that the lesson has written itself.
+    supplied: BTreeSet<String>,
+    nodes: BTreeSet<String>,
+    /// For the name of a pod, whether the lesson allows only one node for each pod that has had this name.
+    is_pinned: BTreeMap<String, bool>,
+    /// Whether the run has another seed than the lesson, so that the scheduler makes other choices.
+    pub has_other_seed: bool,
+}
 
-/// The text with names for what is generated.
-pub(crate) fn replaced(text: &str) -> String {
-    let mut text = text.to_owned();
-    for (pattern, name) in GENERATED.iter() {
-        if pattern.is_match(&text) {
-            text = pattern.replace_all(&text, *name).into_owned();
+impl Generated {
+    pub fn add_value(&mut self, value: &str, form: Form) {
+        if !value.is_empty() && !self.values.contains_key(value) {
+            self.lengths.insert(value.len());
+            self.values.insert(value.to_owned(), form);
         }
     }
-    text
-}
 
-/// Components whose static pods are named after their nodes.
-const STATIC: &[&str] = &["etcd-", "kube-apiserver-", "kube-controller-manager-", "kube-scheduler-"];
+    /// Adds a word that is generated behind the word `before`, or at the start of a line if that is empty.
+    pub fn add_reading(&mut self, before: &str, word: &str, form: Form) {
+        self.readings.entry(word.to_owned()).or_default().insert(before.to_owned(), form);
+    }
 
-/// Shortest container id that programs print. [characters]
-const ID: usize = 12;
+    /// Adds a day of the run, given as a time in RFC 3339 and in RFC 1123.
+    pub fn add_day(&mut self, rfc3339: &str, rfc1123: &str) {
+        let Some((date, _)) = rfc3339.split_once('T') else { return };
+        let [weekday, day, month, year, ..] = Vec::from_iter(rfc1123.split(' '))[..] else { return };
+        self.days.extend([
+            date.to_owned(),
+            date.replace('-', "/"),
+            format!("{weekday} {day} {month} {year}"),
+            format!("{day}/{month}/{year}"),
+            format!("{year} {} {month} {} ", weekday.trim_end_matches(','), day.trim_start_matches('0')),
+        ]);
+    }
 
-/// What a word is if a cluster generates it: `web-RANDOM`, `ADDRESS`. `None` for all other words.
-pub(super) fn form(word: &str) -> Option<String> {
-    if let Ok(address) = word.parse::<Ipv4Addr>() {
-        return (!address.is_loopback() && !address.is_unspecified()).then(|| "ADDRESS".to_owned());
+    /// Adds a text of the lesson, whose times are then compared even if they fall on a day of the run.
+    pub fn add_source(&mut self, text: &str) {
+        self.supplied.extend(OF_CLOCK.find_iter(text).map(|found| found.as_str().trim_matches('"').to_owned()));
     }
-    if word.len() == 5 && word.parse().is_ok_and(|port: u16| (30_000..=32_767).contains(&port)) {
-        return Some("PORT".to_owned());
-    }
-    let id = word.len() >= ID && word.bytes().all(|b| b.is_ascii_hexdigit()) && word.contains(|c: char| c.is_numeric());
-    if id {
-        return Some("ID".to_owned());
-    }
-    let of_node = |name: &&&str| word.strip_prefix(**name).is_some_and(|node| node.starts_with(char::is_alphabetic));
-    if let Some(component) = STATIC.iter().find(of_node) {
-        return Some(format!("{component}NODE"));
-    }
-    let even = if word.contains('-') { replaced(word) } else { return None };
-    (even != word && ["-RANDOM", "UID"].iter().any(|part| even.contains(part))).then_some(even)
-}
 
-/// Whether all values of a column are generated.
-pub(super) fn is_column(name: &str) -> bool {
-    COLUMNS.contains(&name)
+    pub fn add_node(&mut self, name: &str) {
+        self.nodes.insert(name.to_owned());
+    }
+
+    pub fn add_pod(&mut self, name: &str, is_pinned: bool) {
+        *self.is_pinned.entry(name.to_owned()).or_insert(true) &= is_pinned;
+    }
+
+    pub(super) fn has_node(&self, name: &str) -> bool {
+        self.nodes.contains(name)
+    }
+
+    /// The form of the cell NODE in a row.
+    pub(super) fn classify_node(&self, row: &[String]) -> Form {
+        let is_pinned = row.iter().any(|cell| self.is_pinned.get(cell.trim_start_matches("pod/")) == Some(&true));
+        if is_pinned { Form::RequiredNode } else { Form::Node }
+    }
+
+    /// A printed line with marks around its generated values. Tabs separate the cells of a row.
+    pub(super) fn mark(&self, line: &str) -> String {
+        let mut places = self.find_times(line);
+        places.extend(self.find_readings(line));
+        places.extend(self.find_values(line));
+        places.sort_by_key(|(place, _)| place.start);
+
+        let mut marked = String::new();
+        let mut end = 0;
+        for (place, form) in places {
+            if place.start >= end {
+                marked.push_str(&line[end..place.start]);
+                marked.push_str(&form.mark(&line[place.clone()]));
+                end = place.end;
+            }
+        }
+        marked + &line[end..]
+    }
+
+    fn find_times(&self, line: &str) -> Vec<(Range<usize>, Form)> {
+        let mut places = Vec::new();
+        for found in OF_CLOCK.captures_iter(line) {
+            let whole = found.get(0).expect("group 0 is the match");
+            let text = whole.as_str().trim_matches('"');
+            if self.supplied.contains(text) {
+                continue;
+            }
+            if found.get(1).is_some() {
+                places.push((whole.range(), Form::Duration));
+            } else if self.is_time_of_run(text) {
+                places.push((whole.range(), Form::Time));
+            }
+        }
+        places
+    }
+
+    fn is_time_of_run(&self, time: &str) -> bool {
+        let is_on_day = |time: &str| self.days.iter().any(|day| time.starts_with(day));
+        match Vec::from_iter(time.split(' '))[..] {
+            // `ls -l` prints no whole date, and the files of an image are older than the run.
+            [month, _, _] if month.starts_with(char::is_alphabetic) => true,
+            // `date` prints the year last.
+            [.., year] if is_on_day(&format!("{year} {time}")) => true,
+            _ => is_on_day(time),
+        }
+    }
+
+    fn find_readings(&self, line: &str) -> Vec<(Range<usize>, Form)> {
+        let mut places = Vec::new();
+        let mut before = "";
+        let mut next = 0;
+        for word in line.split([' ', '\t']) {
+            let start = next + word.len() - word.trim_start_matches(['(', '"']).len();
+            next += word.len() + 1;
+            if word.is_empty() {
+                continue;
+            }
+            // Only the API server assigns this field. As a bare number, a version would equal many other numbers.
+            let is_version = before.trim_matches(['"', ':']) == "resourceVersion";
+            let read = self.readings.get(word).and_then(|forms| forms.get(before).copied());
+            if let Some(form) = read.or(is_version.then_some(Form::Number))
+                && let Some(value) = form.read_value(&line[start..])
+            {
+                let is_cell = line[..start].ends_with('\t') && line[start..].split('\t').next() == Some(word);
+                places.push(match form {
+                    Form::Duration if is_cell => (start..start + word.len(), Form::AgeCell),
+                    Form::Number if is_cell => (start..start + word.len(), Form::Text),
+                    form => (start..start + value.len(), form),
+                });
+            }
+            before = word;
+        }
+        places
+    }
+
+    fn find_values(&self, line: &str) -> Vec<(Range<usize>, Form)> {
+        let mut places: Vec<(Range<usize>, Form)> = Vec::new();
+        for (start, _) in line.match_indices(|letter: char| letter.is_ascii_alphanumeric()) {
+            let is_free = places.last().is_none_or(|(last, _)| last.end <= start);
+            if !is_free || line[..start].ends_with(char::is_alphanumeric) {
+                continue;
+            }
+            let Some((length, form)) = self.find_value_at(&line[start..]) else { continue };
+            match places.last_mut() {
+                // Older versions name pods without the hash, so hash and suffix count as one value.
+                Some((last, Form::NamePart)) if form == Form::NamePart && &line[last.end..start] == "-" => {
+                    last.end = start + length;
+                }
+                _ => places.push((start..start + length, form)),
+            }
+        }
+        places
+    }
+
+    /// The length and form of the longest value with which a text begins.
+    fn find_value_at(&self, text: &str) -> Option<(usize, Form)> {
+        self.lengths.range(..=text.len()).rev().find_map(|length| {
+            let (value, rest) = text.split_at_checked(*length)?;
+            if rest.starts_with(char::is_alphanumeric) { None } else { Some((*length, *self.values.get(value)?)) }
+        })
+    }
 }

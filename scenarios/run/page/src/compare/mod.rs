@@ -1,8 +1,11 @@
 //! Whether a command printed what its page shows.
 
 mod distance;
+mod form;
 mod generated;
 mod matching;
+mod outline;
+mod placement;
 mod renamed;
 mod table;
 mod versions;
@@ -10,7 +13,10 @@ mod versions;
 use std::fmt;
 
 pub use distance::distance;
-pub(crate) use generated::replaced as without_generated;
+pub use form::Form;
+pub use generated::Generated;
+use matching::Rule;
+pub(crate) use outline::outline;
 pub use renamed::{is_alike, renamed};
 use table::Text;
 pub(crate) use table::{Table, tables};
@@ -26,8 +32,7 @@ pub(crate) fn is_shortened(shown: &[&str]) -> bool {
 pub enum Comparison {
     /// The same text, whatever the spacing. Lines `...` stand for any lines, `[..]` for any part of a line.
     Same,
-    /// Only what differs from cluster to cluster: random parts of names, ages, times, addresses, uids, node ports,
-    /// what belongs to the machines, and whether a failing pod shows its error or its back-off.
+    /// Only values that the run has [`Generated`] differ, or whether a failing pod shows its error or its back-off.
     SameButGenerated,
     Differs {
         reason: Option<Reason>,
@@ -57,6 +62,8 @@ pub enum Reason {
     OtherNodes,
     /// The command didn't find what earlier ones were to create.
     EarlierFailure,
+    /// Only the node of a pod differs.
+    OtherPlacement,
 }
 
 impl fmt::Display for Reason {
@@ -69,6 +76,7 @@ impl fmt::Display for Reason {
             Reason::OtherOrder => write!(f, "the lesson shows the lines in another order"),
             Reason::Watch => write!(f, "the command shows changes as they happen, and they came at other times"),
             Reason::OtherNodes => write!(f, "the lesson shows the nodes of another cluster"),
+            Reason::OtherPlacement => write!(f, "a pod is on another node; if any node will do, write `[..]` for it"),
             Reason::EarlierFailure => {
                 write!(f, "an object is missing, because an earlier command failed or was left out")
             }
@@ -77,27 +85,39 @@ impl fmt::Display for Reason {
 }
 
 /// Compares the output that a page shows with what `command` printed. Comments of the author don't count.
-pub fn compare(shown: &str, printed: &str, command: &str) -> Comparison {
+pub fn compare(shown: &str, printed: &str, command: &str, generated: &Generated) -> Comparison {
     let comments = printed.lines().any(table::is_comment);
     let shown: Vec<&str> = shown.lines().filter(|line| comments || !table::is_comment(line)).collect();
-    let (shown, mut printed) = (Text::new(&shown.join("\n")), Text::new(printed));
-    printed.order_columns(&shown);
-    if matching::matches(&shown.lines(), &printed.lines()) {
+    let shown = Text::new(&shown.join("\n"));
+    let mut plain = Text::new(printed);
+    plain.order_columns(&shown);
+    if matching::matches(&shown.lines(), &plain.lines()) {
         return Comparison::Same;
     }
-    let (even_shown, even_printed) = (shown.without_generated(), printed.without_generated());
+
+    // An age is known by the cell before it, so the columns may move only afterwards.
+    let mut printed = Text::new(printed).mark(generated);
+    printed.order_columns(&shown);
+    let describe_difference = |reason: Option<Reason>, rule: Rule<'_>| {
+        let first = matching::first_difference(&shown.lines(), &printed.lines(), rule);
+        let line = |text: &Text, at: Option<usize>| at.map_or(String::new(), |at| text.source(at));
+        Comparison::Differs { reason, first: (line(&shown, first.0), line(&printed, first.1)) }
+    };
+
+    // Only one side at a time gets back-offs, so that two different errors still differ.
     let with_back_offs = |text: &Text| text.clone().with_back_offs().lines();
-    if matching::matches(&even_shown.lines(), &even_printed.lines())
-        // Only one side at a time, so that two different errors still differ.
-        || matching::matches(&even_shown.lines(), &with_back_offs(&even_printed))
-        || matching::matches(&with_back_offs(&even_shown), &even_printed.lines())
-    {
-        return Comparison::SameButGenerated;
+    let pairs = [
+        (shown.lines(), printed.lines()),
+        (shown.lines(), with_back_offs(&printed)),
+        (with_back_offs(&shown), printed.lines()),
+    ];
+    match pairs.iter().find(|(shown, printed)| matching::matches(shown, printed)) {
+        Some((shown, printed)) if placement::is_misplaced(shown, printed, generated) => {
+            describe_difference(Some(Reason::OtherPlacement), &placement::keeps_node)
+        }
+        Some(_) => Comparison::SameButGenerated,
+        None => describe_difference(reason(&shown, &printed, command), &matching::allow_all),
     }
-    let reason = reason(&even_shown, &even_printed, command);
-    let first = matching::first_difference(&even_shown.lines(), &even_printed.lines());
-    let line = |text: &Text, at: Option<usize>| at.map_or(String::new(), |at| text.source(at));
-    Comparison::Differs { reason, first: (line(&shown, first.0), line(&printed, first.1)) }
 }
 
 fn reason(shown: &Text, printed: &Text, command: &str) -> Option<Reason> {

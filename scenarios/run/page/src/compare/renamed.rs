@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::generated::{form, replaced};
+use super::outline::{form, outline};
 use super::table::{Part, Row, Text, same_heading};
 
 /// Headings and labels of nodes.
@@ -53,7 +53,7 @@ struct Entry {
 
 fn entries(text: &str) -> Vec<Entry> {
     let mut entries = Vec::new();
-    for part in Text::as_printed(text).parts {
+    for part in Text::new(text).parts {
         match part {
             Part::Line { text, .. } => entries.push(Entry::of_line(&text)),
             Part::Table { heading, rows } => {
@@ -77,7 +77,7 @@ fn entries(text: &str) -> Vec<Entry> {
 
 impl Entry {
     fn of_line(text: &str) -> Entry {
-        let even = replaced(text);
+        let even = outline(text);
         let (label, value) = text.split_once(':').filter(|(label, _)| label.len() <= LONGEST_LABEL).unwrap_or_default();
         let label = label.trim_matches(['"', '-', ' ']).to_owned();
         let named = is_whole(&label).then(|| (label.clone(), value.to_owned()));
@@ -98,7 +98,7 @@ impl Entry {
             [name, format!("node {controls}"), String::new()]
         } else {
             let even: String = name.split('/').map(|part| form(part).unwrap_or_else(|| part.to_owned())).collect();
-            let state: Vec<String> = row.cells.iter().skip(at + 1).take(2).map(|cell| replaced(cell)).collect();
+            let state: Vec<String> = row.cells.iter().skip(at + 1).take(2).map(|cell| outline(cell)).collect();
             [name, format!("{even} {}", state.join(" ")), even]
         };
         Entry { keys, cells: headings.into_iter().zip(row.cells).collect() }

@@ -1,11 +1,16 @@
 //! An output as lines whose spacing doesn't matter: kubectl aligns columns to values that are generated.
 
-use super::generated;
+use super::generated::Generated;
+use super::outline::outline;
 use crate::back_off::find_back_off;
+use crate::typography::remove_colours;
 
 /// Headings of two words, for tables whose spacing is lost.
 const TWO_WORDS: &[&str] =
     &["ACCESS MODES", "LAST SCHEDULE", "LAST SEEN", "NOMINATED NODE", "READINESS GATES", "RECLAIM POLICY"];
+
+/// The heading of the column with the node of a pod.
+const NODE: &str = "NODE";
 
 /// Between the cells of a row.
 const CELL: &str = "\t";
@@ -37,15 +42,7 @@ pub(super) struct Row {
 
 impl Text {
     pub fn new(text: &str) -> Text {
-        let mut text = Text::as_printed(text);
-        for part in &mut text.parts {
-            part.sort();
-        }
-        text
-    }
-
-    /// The text with all rows in their order.
-    pub fn as_printed(text: &str) -> Text {
+        let text = remove_colours(text);
         let mut parts: Vec<Part> = Vec::new();
         let mut table = None;
         for line in text.lines().map(str::trim_end) {
@@ -108,31 +105,52 @@ impl Text {
                     *status = back_off;
                 }
             }
-            part.sort();
         }
         self
     }
 
-    /// The text with names for what is generated.
-    pub fn without_generated(&self) -> Text {
-        let row = |row: &Row, heading: &Row| {
-            let cells = row.cells.iter().enumerate().map(|(at, cell)| {
-                let whole = heading.cells.get(at).is_some_and(|heading| generated::is_column(heading));
-                if whole && !is_elision(cell) { "ANY".into() } else { generated::replaced(cell) }
-            });
-            Row { source: row.source.clone(), cells: cells.collect() }
-        };
-        let parts = self.parts.iter().map(|part| match part {
-            Part::Line { source, text } => Part::Line { source: source.clone(), text: generated::replaced(text) },
-            Part::Table { heading, rows } => {
-                Part::Table { heading: heading.clone(), rows: rows.iter().map(|cells| row(cells, heading)).collect() }
+    /// The text with marks around what the run has generated.
+    pub fn mark(mut self, generated: &Generated) -> Text {
+        for part in &mut self.parts {
+            match part {
+                Part::Line { text, .. } => *text = generated.mark(text),
+                Part::Table { heading, rows } => {
+                    for row in rows {
+                        row.mark(heading, generated);
+                    }
+                }
             }
-        });
-        Text { parts: parts.collect() }
+        }
+        self
+    }
+
+    /// The text with names for what some cluster may have generated.
+    pub fn outline(mut self) -> Text {
+        for part in &mut self.parts {
+            match part {
+                Part::Line { text, .. } => *text = outline(text),
+                Part::Table { heading, rows } => {
+                    for (cell, heading) in rows.iter_mut().flat_map(|row| row.cells.iter_mut().zip(&heading.cells)) {
+                        *cell = if matches!(heading.as_str(), "AGE" | NODE) { String::new() } else { outline(cell) };
+                    }
+                }
+            }
+        }
+        self
     }
 }
 
 impl Row {
+    fn mark(&mut self, heading: &Row, generated: &Generated) {
+        let form_of_node = generated.classify_node(&self.cells);
+        self.cells = generated.mark(&self.cells.join(CELL)).split(CELL).map(str::to_owned).collect();
+        for (cell, heading) in self.cells.iter_mut().zip(&heading.cells) {
+            if heading == NODE && generated.has_node(cell) {
+                *cell = form_of_node.mark(cell);
+            }
+        }
+    }
+
     /// Whether a heading is that of a table of nodes.
     pub fn is_of_nodes(&self) -> bool {
         ["ROLES", "VERSION"].iter().all(|name| self.cells.iter().any(|cell| cell == name))
@@ -146,20 +164,6 @@ impl Part {
             Part::Table { heading, rows } => {
                 [heading].into_iter().chain(rows).map(|row| row.cells.join(CELL)).collect()
             }
-        }
-    }
-
-    /// Orders rows whose names differ only in generated parts, whose order is as random as those.
-    fn sort(&mut self) {
-        let Part::Table { heading, rows } = self else { return };
-        let name = heading.cells.iter().position(|heading| heading == "NAME").unwrap_or(0);
-        let cells = |row: &Row, from: usize, to: usize| {
-            let cells = row.cells.get(from..to.min(row.cells.len())).unwrap_or_default();
-            generated::replaced(&cells.join(CELL))
-        };
-        let key = |row: &Row| cells(row, 0, name + 1);
-        for group in rows.chunk_by_mut(|a, b| key(a) == key(b)) {
-            group.sort_by_cached_key(|row| cells(row, name + 1, usize::MAX));
         }
     }
 }

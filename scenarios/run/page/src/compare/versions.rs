@@ -129,7 +129,8 @@ pub(super) fn explain(shown: &Text, printed: &Text) -> Option<Reason> {
             break;
         }
         // A form that both have explains nothing.
-        if replace(&mut shown, pattern, wording.common) != replace(&mut printed, pattern, wording.common) {
+        let old = replace(&mut shown, pattern, wording.common);
+        if !matching::matches(&old, &replace(&mut printed, pattern, wording.common)) {
             found.get_or_insert(Reason::OlderKubernetes { since: wording.since, change: wording.change });
         }
     }

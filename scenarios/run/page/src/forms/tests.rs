@@ -107,8 +107,8 @@ proptest::proptest! {
             proptest::prop_assert_eq!(plain_markdown(&text).lines().count(), text.lines().count());
             let page = Page::parse(&text).unwrap();
             let outputs: Vec<_> = (0..page.commands().count()).map(|number| (number, "```\nx".to_owned())).collect();
-            crate::update(&page, &outputs);
-            crate::edits(&page, &outputs);
+            crate::update(&page, &outputs, &crate::Generated::default());
+            crate::edits(&page, &outputs, &crate::Generated::default());
         }
     }
 }

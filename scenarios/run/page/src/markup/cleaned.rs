@@ -7,6 +7,7 @@ use super::tabs::Tabs;
 use super::tag::is_component;
 use super::{Action, Syntax, Tag, tags};
 use crate::lines::Lines;
+use crate::typography::remove_colours;
 
 /// The indentation of what belongs to a tab or an admonition of MkDocs.
 const NESTED: usize = 4;
@@ -29,7 +30,7 @@ pub(crate) struct Note {
     pub passed: Option<Arc<str>>,
     /// The terminal that its tab stands for, unless it is the first.
     pub terminal: Option<Arc<str>>,
-    /// Whether it had no-break spaces or spaces without width.
+    /// Whether it had colour codes, no-break spaces or spaces without width.
     pub pasted: bool,
     /// The blanks that were taken from its start.
     pub shift: String,
@@ -252,8 +253,9 @@ fn highlights<'a>(tag: &Tag<'a>) -> Option<&'a str> {
 fn with_plain_spaces(line: &str) -> Cow<'_, str> {
     let is_space = |c: char| matches!(c, '\u{a0}' | '\u{2002}'..='\u{200a}' | '\u{202f}');
     let is_invisible = |c: char| matches!(c, '\u{200b}' | '\u{2060}' | '\u{feff}');
+    let line = remove_colours(line);
     match line.is_ascii() {
-        true => Cow::Borrowed(line),
+        true => line,
         false => line.chars().filter(|c| !is_invisible(*c)).map(|c| if is_space(c) { ' ' } else { c }).collect(),
     }
 }

@@ -240,9 +240,6 @@ pub(crate) fn type_in(call: &Call<'_>, at: TerminalId, text: &str) -> Fallible<P
     let prompt = prompt.map_or_else(|| "$ ".to_owned(), |text| text.trim_start().to_owned());
     let shown = format!("{prompt}{text}");
     host.say(Kind::Command, &shown)?;
-    if let Host { session: Some(session), page: Some(following), .. } = &mut *host {
-        following.note_sourced(text, session);
-    }
     let process = host.session()?.type_command(at, text);
     host.begin_command(&shown, Some(process));
     host.processes.entry(process).or_default().command = Some((text.to_owned(), call.place()));

@@ -2,7 +2,6 @@
 
 use page::{Command, Step};
 use simulation::assumptions::{Assumption, LessonAssumption};
-use simulation::session::Session;
 
 use super::paths::UsedFile;
 use super::targets::Block;
@@ -59,14 +58,6 @@ impl Following {
         if !self.run.page.steps.iter().any(is_named) {
             let block = format!("the block at {}", self.place(line));
             self.assume(if is_new { assumption } else { LessonAssumption::FileEdit }, &file.path, &block);
-        }
-    }
-
-    /// If a command has the shell read a script, the variables which that sets are not left to the reader.
-    pub fn note_sourced(&mut self, command: &str, session: &Session) {
-        let path = command.strip_prefix("source ").or_else(|| command.strip_prefix(". "));
-        if let Some(script) = path.and_then(|path| session.read_file(self.terminal, path.trim().trim_matches('\''))) {
-            self.variables.retain(|name| !script.contains(&format!("{name}=")));
         }
     }
 

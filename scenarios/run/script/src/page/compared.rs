@@ -9,10 +9,11 @@ use super::PageRun;
 impl PageRun {
     /// The result for each command below which the page shows an output that the run has too, by the command's number.
     pub fn comparisons(&self) -> BTreeMap<usize, Comparison> {
+        let generated = self.list_generated();
         let compared = |(number, command): (usize, &page::Command)| {
             let shown = command.shown.as_ref().filter(|_| self.has_whole_output(number, command))?;
             let outcome = self.outcomes.get(&number)?;
-            let with = |printed: &str| compare(&shown.text, printed, &command.text);
+            let with = |printed: &str| compare(&shown.text, printed, &command.text, &generated);
             let is_right = |result: &Comparison| !matches!(result, Comparison::Differs { .. });
             let own = with(&outcome.output);
             if is_right(&own) {

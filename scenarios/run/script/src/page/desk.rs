@@ -90,7 +90,7 @@ fn out_of_reach(files: &UserFiles, start: &Path, page: &Page) -> Vec<(String, Re
 fn without_outputs(text: &str) -> Option<String> {
     let page = Page::parse(text).ok()?;
     let none: Vec<(usize, String)> = (0..page.commands().count()).map(|number| (number, String::new())).collect();
-    Some(page::update(&page, &none))
+    Some(page::update(&page, &none, &page::Generated::default()))
 }
 
 impl Refused {

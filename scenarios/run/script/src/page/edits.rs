@@ -1,21 +1,23 @@
 //! The edits that a page shows as excerpts, or as the new text of a file that a command has written. A manifest that
 //! `--dry-run` has written may be completed without naming its file.
 
+use std::collections::BTreeMap;
+
 use page::Step;
 use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
-use simulation::session::workstation::TerminalId;
+use simulation::session::workstation::{FileWrite, TerminalId};
 
-use super::Following;
-use super::check::in_copy;
 use super::excerpts::{Placement, is_ellipsis, place_excerpt};
 use super::manifests::applies;
-use super::paths::{UsedFile, is_name_of, strip_folder};
+use super::paths::{Reach, UsedFile, Walk, is_name_of, strip_folder};
 use super::targets::Block;
+use super::trial::Trial;
 use super::unplaced::{Obstacle, UnplacedExcerpt};
+use super::{Following, Outcome};
 
 /// A file that a command has written.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Written {
     /// The line of the command.
     line: usize,
@@ -25,17 +27,26 @@ pub(super) struct Written {
     has_folder: bool,
 }
 
-/// The file that a command writes.
-pub(super) fn written(text: &str, line: usize) -> Option<(String, Written)> {
-    let (before, file) = text.lines().next()?.rsplit_once('>')?;
-    let file = file.trim().trim_start_matches("./");
-    let plain = !before.ends_with('>') && !file.is_empty() && !file.contains([' ', '$', '<', '"', '\'', '&', '|']);
-    plain.then(|| {
-        (file.to_owned(), Written { line, generated: before.contains("--dry-run"), has_folder: file.contains('/') })
-    })
-}
-
 impl Following {
+    /// Notes the files that a command has written anew or moved.
+    pub fn note_written(&mut self, session: &Session, at: TerminalId, outcome: &Outcome) {
+        let walk = Walk::start(session, at);
+        for (path, write) in &outcome.facts.written {
+            match write {
+                FileWrite::Whole => {
+                    let has_folder = walk.locate_file(strip_folder(path), Reach::Named).absolute != *path;
+                    let generated = outcome.command.contains("--dry-run");
+                    self.written.insert(path.clone(), Written { line: outcome.line, generated, has_folder });
+                }
+                FileWrite::Move(from) => {
+                    follow_move(&mut self.saved, from, path);
+                    follow_move(&mut self.written, from, path);
+                }
+                _ => {}
+            }
+        }
+    }
+
     /// The line of the latest command that has written a file.
     pub(super) fn written_at(&self, file: &UsedFile) -> Option<usize> {
         self.written.get(&file.absolute).map(|written| written.line)
@@ -219,8 +230,11 @@ impl Following {
         lines: &[usize],
     ) {
         let mut copy = session.clone();
-        in_copy(&mut copy, at, command);
+        Trial::run(&mut copy, at, command);
         let Some(result) = copy.read_file(at, &file.absolute) else { return };
+        if session.read_file(at, &file.absolute).as_ref() == Some(&result) {
+            return;
+        }
         let page = self.run.page.clone();
         for block in lines.iter().filter_map(|line| Block::find(&page, *line)) {
             if place_excerpt(&result, block.text) == Placement::Quoted {
@@ -271,6 +285,18 @@ impl Following {
     }
 }
 
+/// Gives a moved file, or the files of a moved folder, what is known about them under their old paths.
+fn follow_move<T: Copy>(known: &mut BTreeMap<String, T>, from: &str, to: &str) {
+    let mut moved = Vec::new();
+    for (path, value) in known.range(from.to_owned()..) {
+        let Some(rest) = path.strip_prefix(from) else { break };
+        if rest.is_empty() || rest.starts_with('/') {
+            moved.push((format!("{to}{rest}"), *value));
+        }
+    }
+    known.extend(moved);
+}
+
 /// An outermost field of some YAML that a newer text lacks.
 fn find_lost_field(old: &str, new: &str) -> Option<String> {
     let old = kubectl::yaml_documents(old).ok()?.into_iter().next()?;
@@ -297,17 +323,4 @@ pub(super) fn is_whole(text: &str) -> bool {
     text.contains("apiVersion:")
         && text.contains("kind:")
         && !text.trim_end().trim_end_matches("\n...").lines().any(is_cut)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn commands_write_files() {
-        let of = |text| written(text, 1).map(|(file, written)| (file, written.generated));
-        assert_eq!(of("kubectl run a --dry-run=client -o yaml > pod.yaml"), Some(("pod.yaml".to_owned(), true)));
-        assert_eq!(of("cat <<EOF >./a.yaml\nkind: Pod\nEOF"), Some(("a.yaml".to_owned(), false)));
-        assert_eq!((of("echo a >> a.txt"), of("echo a 2>&1"), of("ls <name>")), (None, None, None));
-    }
 }

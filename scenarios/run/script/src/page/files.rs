@@ -6,16 +6,15 @@ use std::ops::Range;
 use page::{Command, Page, Step};
 use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
-use simulation::session::workstation::TerminalId;
+use simulation::session::workstation::{FileWrite, TerminalId};
 
 use super::Following;
 use super::editors::{Edited, Editor, list_opened_paths};
-use super::edits::{can_be_read, is_whole, written};
+use super::edits::{can_be_read, is_whole};
 use super::manifests::applies;
 use super::paths::{Reach, UsedFile, Walk, is_manifest_path, is_name_of, read_applies_of_script, strip_folder};
-use super::previews::may_work_on;
 use super::targets::{Block, Reading};
-use super::unsimulated;
+use super::trial::Trial;
 
 /// Maximum number of lines between a manifest without a name and the command that uses it.
 const NEAR: usize = 30;
@@ -49,9 +48,6 @@ impl Following {
         if !opened.is_empty() && !text.contains(['&', ';']) {
             return;
         }
-        if let Some((path, written)) = written(text, line) {
-            self.written.insert(walk.locate_file(&path, Reach::Named).absolute, written);
-        }
 
         // Pages also quote a file to explain it, so a block is an edit only if the file is then applied.
         let is_apply = applies(text) || text.contains(" create ") && text.contains(" --config");
@@ -65,12 +61,7 @@ impl Following {
             return;
         }
         for file in &files {
-            if !self.first_uses.contains_key(&file.absolute) {
-                self.first_uses.insert(file.absolute.clone(), line);
-                if !file.typed.contains('/') && session.has_file(at, &file.path) {
-                    self.follow_move(file);
-                }
-            }
+            self.first_uses.entry(file.absolute.clone()).or_insert(line);
         }
         self.choose_targets(&Reading { command, files: &files, takes_edits, walk: &walk }, line);
 
@@ -84,20 +75,6 @@ impl Following {
                 self.last_applies.insert(file.absolute.clone(), line);
             }
             self.compare_versions(session, at, file, line);
-        }
-    }
-
-    /// After `mv web.yaml app/` and `cd app`, `web.yaml` is still the file that the page has made.
-    fn follow_move(&mut self, file: &UsedFile) {
-        if self.find_last_write(file).is_some() || self.project.iter().any(|known| is_name_of(known, &file.absolute)) {
-            return;
-        }
-        let is_namesake = |path: &str| strip_folder(path) == file.typed;
-        if let Some(line) = self.saved.iter().filter(|(path, _)| is_namesake(path)).map(|(_, line)| *line).max() {
-            self.saved.insert(file.absolute.clone(), line);
-        }
-        if let Some(written) = self.written.iter().filter(|(path, _)| is_namesake(path)).map(|(_, it)| *it).max() {
-            self.written.insert(file.absolute.clone(), written);
         }
     }
 
@@ -153,7 +130,7 @@ impl Following {
         if takes_edits && file.reach != Reach::KustomizedFolder {
             excerpts.extend(self.list_unnamed_excerpts(file, line));
         }
-        if !excerpts.is_empty() && may_work_on(command, &file.absolute) {
+        if !excerpts.is_empty() {
             self.note_announcements(session, at, file, command, &excerpts);
         }
         self.save_excerpts(session, at, file, &excerpts);
@@ -172,7 +149,7 @@ impl Following {
         let shown = self.shown(file, line, session, at).filter(|(_, content)| can_be_read(command, content));
         let is_older = self.saved.contains_key(&file.absolute)
             && shown.as_ref().is_some_and(|(line, _)| Some(*line) > self.find_last_write(file));
-        let is_needed = if session.has_file(at, path) { is_older } else { !creates_file(command, file) };
+        let is_needed = if session.has_file(at, path) { is_older } else { !creates_file(session, at, command, file) };
         if !is_needed {
             return;
         }
@@ -262,12 +239,11 @@ impl Following {
     }
 }
 
-/// Whether a command names a file only to write all of it, as `tee` and `cp` do.
-fn creates_file(command: &str, file: &UsedFile) -> bool {
-    let line = command.lines().next().unwrap_or(command);
-    let is_written = unsimulated::written(line).into_iter().any(|path| file.is_typed_as(path));
-    let uses = line.split_whitespace().filter(|word| file.is_typed_as(word)).count();
-    is_written && uses == 1 && !line.contains(['&', ';']) && !line.contains("tee -")
+/// Whether a command succeeds without a file and writes all of it, as `tee` and `cp` do.
+fn creates_file(session: &Session, at: TerminalId, command: &str, file: &UsedFile) -> bool {
+    let trial = Trial::run(&mut session.clone(), at, command);
+    trial.exit.is_some_and(|exit| exit.code == 0 && exit.stderr.is_empty())
+        && trial.facts.written.get(&file.absolute).is_some_and(|write| *write != FileWrite::Edit)
 }
 
 /// Whether the text around a block says "save this as" or "create" for a file, and does not only mention it.

@@ -45,7 +45,6 @@ pub(crate) struct Legacy {
     terminal: TerminalId,
     names: Vec<(String, String)>,
     unsimulated: Unsimulated,
-    commands: Vec<String>,
 }
 
 impl Following {
@@ -84,15 +83,11 @@ impl Following {
         self.unsimulated = before.unsimulated;
         self.last_applies = before.last_applies;
         self.typed = before.typed;
+        self.recorded_revision = 0;
     }
 
     pub fn leave_legacy(&self) -> Legacy {
-        Legacy {
-            terminal: self.terminal,
-            names: self.names.clone(),
-            unsimulated: self.unsimulated.clone(),
-            commands: self.run.outcomes.values().map(|outcome| outcome.command.clone()).collect(),
-        }
+        Legacy { terminal: self.terminal, names: self.names.clone(), unsimulated: self.unsimulated.clone() }
     }
 
     /// Goes on in the shell of another page, with what that page has found out.
@@ -100,6 +95,5 @@ impl Following {
         self.terminal = other.terminal;
         self.names.clone_from(&other.names);
         self.unsimulated.clone_from(&other.unsimulated);
-        self.variables.retain(|name| !other.commands.iter().any(|command| command.contains(&format!("{name}="))));
     }
 }

@@ -7,7 +7,8 @@
 //! * `source` – the script of a page; `cluster` – the cluster of a page that describes none.
 //! * `nodes` – the nodes that it names; `assumptions` – what is assumed for its reader; `report` – what became of it.
 //! * `blanks` – placeholders that their command explains; `readable` – outputs as text.
-//! * `compared` – the outputs that the page shows, beside those of the run.
+//! * `compared` – the outputs that the page shows, beside those of the run; `generated` – where they may differ.
+//! * `trial` – what a command does to files, tried in a copy.
 //! * `desk` – the files of the terminal; `unsimulated` – the commands whose output is not a reader's.
 //! * `files` – the files that commands name and the page only shows; `edits` – what the page changes in them.
 //! * `editors` – the files that the page opens in an editor.
@@ -38,6 +39,7 @@ mod excerpts;
 mod files;
 pub(crate) mod folder_name;
 mod forks;
+mod generated;
 mod highlights;
 mod left_out;
 #[cfg(test)]
@@ -63,6 +65,7 @@ mod targets;
 mod tests;
 #[cfg(test)]
 mod tool_tests;
+mod trial;
 mod unplaced;
 mod unsimulated;
 mod versions;
@@ -72,7 +75,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use container_data::NoticeKind;
-use page::Page;
+use page::{Generated, Page};
 use serde::Serialize;
 use simulation::assumptions::LessonAssumption;
 use simulation::project::ProjectFile;
@@ -224,6 +227,9 @@ pub struct PageRun {
     /// Whether a page that it continues may have left less in the cluster than it does for a reader.
     #[doc(hidden)]
     pub follows_gaps: bool,
+    /// The values that the cluster has generated.
+    #[doc(hidden)]
+    pub generated: Generated,
 }
 
 /// A page while it runs.
@@ -256,8 +262,8 @@ pub(super) struct Following {
     pub printed: Vec<String>,
     /// Names that the page's outputs have, each with the one of this run.
     pub names: Vec<(String, String)>,
-    /// Variables that the page leaves to the reader to set.
-    variables: BTreeSet<String>,
+    /// The revision of etcd up to which generated values are recorded; 0 for a new cluster.
+    pub recorded_revision: u64,
     /// Absolute paths of the files that the page shows and that were saved, with the lines that show them.
     saved: BTreeMap<String, usize>,
     targets: targets::Targets,
@@ -320,6 +326,7 @@ pub(super) struct Compiled {
     /// The nodes whose names were taken from its commands, with their roles.
     nodes: Vec<(String, &'static str)>,
     has_guessed_nodes: bool,
+    has_other_seed: bool,
 }
 
 /// Reads a page; its errors are reported like those of scripts.
@@ -359,19 +366,29 @@ pub(super) fn compile(
     let named = nodes::Nodes::of(&all);
     let has_guessed_nodes = guessed.iter().any(|(key, _)| *key == "nodes") && !named.are_known;
     let nodes = if has_guessed_nodes { named.assumed() } else { Vec::new() };
-    Ok(Compiled { page: Arc::new(page), source, earlier, nodes, has_guessed_nodes })
+    let has_other_seed = seed.is_some_and(|seed| seed != page.seed().or(project.seed()).unwrap_or(1));
+    Ok(Compiled { page: Arc::new(page), source, earlier, nodes, has_guessed_nodes, has_other_seed })
 }
 
 impl Compiled {
     pub(super) fn of_earlier(Earlier { page, .. }: &Earlier) -> Compiled {
         let source = source::of_earlier(page);
-        Compiled { page: page.clone(), source, earlier: Vec::new(), nodes: Vec::new(), has_guessed_nodes: false }
+        Compiled {
+            page: page.clone(),
+            source,
+            earlier: Vec::new(),
+            nodes: Vec::new(),
+            has_guessed_nodes: false,
+            has_other_seed: false,
+        }
     }
 }
 
 impl Following {
     pub(super) fn new(compiled: &Compiled, name: &str) -> Self {
         let page = compiled.page.clone();
+        let mut generated = Generated::default();
+        generated.has_other_seed = compiled.has_other_seed;
         Following {
             name: name.to_owned(),
             assumptions: Vec::new(),
@@ -380,8 +397,8 @@ impl Following {
             other_versions: BTreeMap::new(),
             versions_ahead: BTreeMap::new(),
             applied: BTreeSet::new(),
-            variables: page::open_variables(&page),
-            run: PageRun { page, outcomes: BTreeMap::new(), follows_gaps: false },
+            recorded_revision: 0,
+            run: PageRun { page, outcomes: BTreeMap::new(), follows_gaps: false, generated },
             terminal: TerminalId(0),
             named: BTreeMap::new(),
             left_node: None,

@@ -1,5 +1,6 @@
 //! The command as a reader types it: with the names of this run instead of the author's, and with blanks filled in.
 
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::LazyLock;
 
@@ -7,7 +8,7 @@ use page::{Command, Object, Place, Placeholder};
 use regex::Regex;
 use simulation::assumptions::LessonAssumption;
 use simulation::session::Session;
-use simulation::session::workstation::is_program;
+use simulation::session::workstation::{UnsetVariables, is_program};
 use wavetank_engine::distribution::STATIC_PODS;
 use wavetank_engine::objects::{Kind, json};
 
@@ -35,8 +36,11 @@ impl Following {
         self.note_renamed(&command.text, &translated);
         let straight = page::straightened(&translated);
         let text = without_highlights(straight.as_ref().unwrap_or(&translated));
+        let mut lines = self.run.page.text.lines().take(command.end).skip(command.line.saturating_sub(1));
+        let has_colours = command.pasted && lines.any(|line| line.contains('\x1b'));
         for (is_retyped, what) in [
-            (command.pasted, "the no-break spaces"),
+            (has_colours, "the colour codes"),
+            (command.pasted && !has_colours, "the no-break spaces"),
             (straight.is_some(), "the typographic quotes or dashes"),
             (straight.is_none() && text != translated, "the backticks"),
         ] {
@@ -64,17 +68,23 @@ impl Following {
                 None => return Err(LeftOut::NoValue(text[placeholder.range].to_owned())),
             }
         }
-        if command.place == Place::Machine {
-            for variable in page::variables(&filled.clone(), &self.variables).into_iter().rev() {
-                if let Some(value) = self.value_of(&variable, &filled, session) {
-                    self.assume(LessonAssumption::Placeholder, &format!("${}", variable.text), &value);
-                    filled.replace_range(variable.range, &value);
-                }
-            }
-        }
         let typed = with_known_addresses(&filled, session);
         self.note_renamed(&filled, &typed);
         Ok(typed)
+    }
+
+    /// Gives the shell the values that a reader would choose, in case it finds a variable of the command unset.
+    pub fn offer_variables(&self, command: &Command, text: &str, session: &mut Session) {
+        let mut values = BTreeMap::new();
+        for variable in page::variables(text) {
+            if command.place == Place::Machine
+                && UnsetVariables(session).is_untouched(&variable.text)
+                && let Some(value) = self.value_of(&variable, text, session)
+            {
+                values.insert(variable.text, value);
+            }
+        }
+        UnsetVariables(session).offer_values(values);
     }
 
     /// Whether a block that was read as the call of an unknown program is what the command above has just printed.

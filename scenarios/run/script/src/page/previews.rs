@@ -7,18 +7,14 @@ use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 
 use super::Following;
-use super::check::in_copy;
+use super::editors::list_opened_paths;
 use super::edits::is_whole;
 use super::excerpts::{Placement, place_excerpt};
 use super::manifests::applies;
 use super::paths::{UsedFile, Walk, read_applies_of_script, strip_folder};
 use super::targets::{Block, Reading};
-use super::unsimulated::written;
+use super::trial::Trial;
 use super::versions::has_objects_of;
-
-/// How the commands begin that print files.
-const VIEWERS: [&str; 10] =
-    ["cat ", "diff ", "egrep ", "grep ", "head ", "kubectl kustomize", "kustomize build", "less ", "more ", "tail "];
 
 /// A later command that applies files.
 struct Apply<'a> {
@@ -45,30 +41,27 @@ impl Following {
 
     /// Makes the edits above a command now, in the files that it reads and that the next applies would edit anyway.
     pub(super) fn save_for_preview(&mut self, session: &mut Session, at: TerminalId, text: &str, command: &Command) {
-        if !only_prints_files(text) {
-            return;
-        }
-        let mut paths = BTreeSet::from_iter(self.list_files_to_edit(command.line));
-        paths.retain(|path| may_reach(text, path));
-        let page = self.run.page.clone();
-        let next_applies = list_next_applies(&page, session, at, paths, command.line);
         let mut drafts = BTreeMap::new();
-        for file in next_applies.iter().flat_map(|apply| &apply.previewed) {
-            if let Some(draft) = self.draft_edits(session, at, &file.absolute, command.line) {
-                drafts.insert(file.absolute.clone(), draft);
+        for path in self.list_files_to_edit(command.line).into_iter().filter(|path| may_reach(text, path)) {
+            if let Some(draft) = self.draft_edits(session, at, &path, command.line) {
+                drafts.insert(path, draft);
             }
         }
-        if drafts.is_empty() || expects_old_files(session, at, text, command, &drafts) {
+        if drafts.is_empty() || !previews_drafts(session, at, text, command, &drafts) {
             return;
         }
 
+        let page = self.run.page.clone();
+        let next_applies = list_next_applies(&page, session, at, drafts.into_keys().collect(), command.line);
+        if next_applies.iter().all(|apply| apply.previewed.is_empty()) {
+            return;
+        }
         let mut previewed = Vec::new();
         for apply in next_applies {
             let reading = Reading { command: apply.command, files: &apply.files, takes_edits: true, walk: &apply.walk };
             self.choose_targets(&reading, command.line);
             previewed.extend(apply.previewed.into_iter().map(|file| (file, apply.command.text.clone())));
         }
-        previewed.retain(|(file, _)| drafts.contains_key(&file.absolute));
         for (file, apply) in previewed {
             if let Some(old) = session.read_file(at, &file.path) {
                 self.before_previews.entry(file.absolute.clone()).or_insert(old);
@@ -111,6 +104,7 @@ fn list_next_applies<'a>(
     line: usize,
 ) -> Vec<Apply<'a>> {
     let mut walk = Walk::start(session, at);
+    let mut copy = session.clone();
     let mut found = Vec::new();
     for step in page.steps.iter().filter(|step| step.line() > line) {
         let command = match step {
@@ -127,32 +121,19 @@ fn list_next_applies<'a>(
         if walk.is_lost || paths.is_empty() {
             break;
         }
+        let trial = Trial::run(&mut copy, at, &command.text);
         if script.is_some() || applies(&command.text) {
             let mut previewed = files.clone();
             previewed.retain(|file| !file.is_uncertain && paths.remove(&file.absolute));
             found.push(Apply { command, files, previewed, walk: walk.clone() });
         } else {
             // Such a command may be the very edit which the block explains.
-            paths.retain(|path| !may_work_on(&command.text, path));
+            let works_on_files = trial.may_have_written() || !list_opened_paths(&command.text).is_empty();
+            paths.retain(|path| !(works_on_files && command.text.contains(strip_folder(path))));
+            paths.retain(|path| copy.read_file(at, path) == session.read_file(at, path));
         }
     }
     found
-}
-
-/// Whether a command may open, copy or change a file.
-pub(super) fn may_work_on(command: &str, path: &str) -> bool {
-    let is_writer = [" -i", " edit ", ".sh"].iter().any(|sign| command.contains(sign)) || !written(command).is_empty();
-    may_change_files(command) && (command.contains(strip_folder(path)) || is_writer && may_reach(command, path))
-}
-
-fn only_prints_files(command: &str) -> bool {
-    let mut parts = command.split(';').flat_map(|part| part.split("&&")).map(str::trim).filter(|part| !part.is_empty());
-    written(command).is_empty() && parts.all(|part| VIEWERS.iter().any(|viewer| part.starts_with(viewer)))
-}
-
-pub(super) fn may_change_files(command: &str) -> bool {
-    let is_plain_kubectl = command.starts_with("kubectl ") && !command.contains(['&', ';', '>', '|']);
-    !is_plain_kubectl && !only_prints_files(command)
 }
 
 /// Whether a command names a file, or may get there by a pattern, a variable, a folder or a script.
@@ -160,24 +141,30 @@ fn may_reach(command: &str, path: &str) -> bool {
     [strip_folder(path), "*", "$", " -r", " -R", "kustomize", ".sh"].iter().any(|sign| command.contains(sign))
 }
 
-/// Whether the page shows what a command prints without the edits, as below "first check the current value", or the
-/// command succeeds only without them, as `grep 'replicas: 1'` does.
-fn expects_old_files(
+/// Whether a command only prints, and is to print the edits. It is not if the page shows the output without them, as
+/// below "first check the current value", or if it succeeds only without them, as `grep 'replicas: 1'` does.
+fn previews_drafts(
     session: &Session,
     at: TerminalId,
     text: &str,
     command: &Command,
     drafts: &BTreeMap<String, String>,
 ) -> bool {
+    let trial = Trial::run(&mut session.clone(), at, text);
+    if trial.may_have_written() || !trial.facts.changes.is_empty() {
+        return false;
+    }
     let mut copy = session.clone();
-    let (Some(old), _) = in_copy(&mut copy, at, text) else { return false };
     for (path, draft) in drafts {
         copy.save_file(at, path, draft.as_bytes().to_vec());
     }
-    let (Some(new), _) = in_copy(&mut copy, at, text) else { return false };
-    let Some(shown) = &command.shown else { return !command.fails && old.code == 0 && new.code != 0 };
+    let Some((old, new)) = trial.exit.zip(Trial::run(&mut copy, at, text).exit) else { return false };
+    if old.stdout == new.stdout && old.code == new.code {
+        return false;
+    }
+    let Some(shown) = &command.shown else { return command.fails || old.code != 0 || new.code == 0 };
 
-    // Both may match, because `cpu: 10m` looks like an age.
-    let matches = |output: &str| page::distance(&shown.text, output) == 0;
-    shown.text.trim() == old.stdout.trim() || matches(&old.stdout) && !matches(&new.stdout)
+    let printed = |output: &str| BTreeSet::from_iter(output.lines().map(|line| line.trim().to_owned()));
+    let count_missing = |output: &str| printed(&shown.text).difference(&printed(output)).count();
+    shown.text.trim() != old.stdout.trim() && count_missing(&new.stdout) <= count_missing(&old.stdout)
 }

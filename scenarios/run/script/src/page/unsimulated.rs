@@ -4,19 +4,27 @@
 use std::collections::BTreeMap;
 
 use container_data::{Notice, NoticeKind};
-use page::Command;
+use page::{Command, Place};
+use simulation::session::workstation::{CommandFacts, FileWrite};
 
+use super::paths::{is_name_of, strip_folder};
 use super::{LeftOut, Outcome};
 
-/// Variables, with their `$`, and files that such commands have filled, with the reasons.
+/// Variables, with their `$`, and the paths of files that such commands have filled, with the reasons.
 #[derive(Clone, Default)]
 pub(crate) struct Unsimulated(BTreeMap<String, LeftOut>);
 
 impl Unsimulated {
     /// Why the output of a command is not a reader's. `own` is the reason if its own programs lack something.
-    pub fn reason(&mut self, command: &Command, own: Option<LeftOut>) -> Option<LeftOut> {
-        let files = written(&command.text);
-        let reason = own.or_else(|| list_read(&command.text, &files).iter().find_map(|name| self.0.get(name).cloned()));
+    pub fn reason(&mut self, command: &Command, facts: &CommandFacts, own: Option<LeftOut>) -> Option<LeftOut> {
+        let mut files = Vec::from_iter(facts.written.keys().map(String::as_str));
+        files.extend(list_redirections_in_container(command));
+        let is_replaced = |path: &str| files.contains(&path) && facts.written.get(path) != Some(&FileWrite::Edit);
+        let read = list_read(&command.text);
+        let is_read =
+            |path: &str| read.iter().any(|name| strip_folder(name) == strip_folder(path) && is_name_of(name, path));
+        let inherited = self.0.iter().find(|(path, _)| is_read(path) && !is_replaced(path));
+        let reason = own.or_else(|| inherited.map(|(_, reason)| reason.clone()));
 
         let mut variables = assigned(&command.text);
         // The exit code is a variable that every command computes.
@@ -53,9 +61,9 @@ pub(crate) fn find_lack(command: &Command, outcome: &Outcome) -> Option<LeftOut>
 }
 
 /// The files and variables that a command may read. Only its first call sees the exit code of the previous command.
-fn list_read(text: &str, written: &[&str]) -> Vec<String> {
+fn list_read(text: &str) -> Vec<String> {
     const EXIT_CODE: &str = "$?";
-    let files = words(text).filter(|word| !written.contains(word) && *word != EXIT_CODE);
+    let files = words(text).filter(|word| *word != EXIT_CODE);
     let mut names = Vec::from_iter(files.map(str::to_owned).chain(variables_read(text)));
     if text.split([';', '&', '|', '\n']).next().is_some_and(|call| call.contains(EXIT_CODE)) {
         names.push(EXIT_CODE.to_owned());
@@ -86,42 +94,14 @@ fn assigned(text: &str) -> Vec<(&str, bool)> {
     named.map(|(name, value)| (name, has_condition || value.contains(['$', '`']))).collect()
 }
 
-/// The files into which a command writes its output, or copies another file.
-pub(super) fn written(text: &str) -> Vec<&str> {
-    let end = text.match_indices('\n').map(|(at, _)| at).find(|at| !text[..*at].ends_with('\\'));
-    let first = &text[..end.unwrap_or(text.len())];
-    let redirected = first.match_indices('>').filter(|(at, _)| !first[..*at].ends_with('2'));
-    let rests = redirected.map(|(at, _)| &first[at + 1..]).chain(first.split("tee ").skip(1));
-    let files =
-        rests.filter(|rest| !rest.starts_with('&')).filter_map(|rest| words(rest).find(|it| !it.starts_with('-')));
-    let copy = if matches!(words(first).next(), Some("cp" | "mv")) { words(first).last() } else { None };
-    files.chain(copy).filter(|file| !file.starts_with("/dev/")).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn variables_and_files_pass_the_reason_on_until_they_are_filled_again() {
-        let mut known = Unsimulated::default();
-        for (text, missing, depends) in [
-            ("export V=$(helm version) W=1", Some("helm"), true),
-            ("echo \"v${V}\" 2>&1 | tee -a ./v.txt", None, true),
-            ("echo $W $VV", None, false),
-            ("cat v.txt >/dev/null", None, true),
-            ("cp v.txt w.txt", None, true),
-            ("wc -l w.txt", None, true),
-            ("if helm version; then H=yes; else H=no; fi", Some("helm"), true),
-            ("echo $H", None, true),
-            ("echo $?", None, true),
-            ("true; echo $?", None, false),
-            ("V=1; date > v.txt", None, false),
-            ("echo $V; cat v.txt /dev/null", None, false),
-        ] {
-            let command = Command { text: text.to_owned(), ..Command::default() };
-            let reason = known.reason(&command, missing.map(LeftOut::program));
-            assert_eq!(reason, depends.then(|| LeftOut::program("helm")), "{text}");
-        }
-    }
+/// The files behind `>` in a command for a container, whose shell keeps no journal.
+fn list_redirections_in_container(command: &Command) -> Vec<&str> {
+    let inside = match command.place {
+        Place::Container => command.text.as_str(),
+        // A `>` outside of the quotes of `sh -c '…'` is for the reader's own shell.
+        _ if command.text.ends_with(['"', '\'']) => command.text.split_once(" -- ").map_or("", |(_, inside)| inside),
+        _ => "",
+    };
+    let targets = inside.split('>').skip(1).filter(|rest| !rest.starts_with('&'));
+    targets.filter_map(|rest| words(rest).next()).filter(|file| !file.starts_with("/dev/")).collect()
 }

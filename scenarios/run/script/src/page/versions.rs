@@ -9,7 +9,6 @@ use simulation::session::workstation::TerminalId;
 use super::Following;
 use super::edits::is_whole;
 use super::paths::{UsedFile, is_name_of, strip_folder};
-use super::previews::may_change_files;
 use super::targets::Block;
 
 /// A block with the name of a file.
@@ -113,11 +112,10 @@ impl Following {
         }
     }
 
-    /// Whether a command may have changed a file since its last apply. A page then shows the old text for comparison.
+    /// Whether a command has written a file since its last apply. A page then shows the old text for comparison.
     fn awaits_apply(&self, path: &str) -> bool {
         let mut since = self.run.outcomes.values().filter(|it| Some(&it.line) > self.last_applies.get(path));
-        !self.editors.contains_key(path)
-            && since.any(|it| it.command.contains(strip_folder(path)) && may_change_files(&it.command))
+        !self.editors.contains_key(path) && since.any(|it| it.facts.written.contains_key(path))
     }
 }
 

@@ -18,6 +18,7 @@ pub enum LessonAssumption {
     Meanwhile,
     Policies,
     NodeShell,
+    PodShell,
 }
 
 /// In `what` and `assumed`, `{subject}` and `{detail}` stand for the parts of the assumption.
@@ -32,7 +33,7 @@ pub(super) struct Row {
 }
 
 /// In the order of [`LessonAssumption`].
-pub(super) const ROWS: [Row; LessonAssumption::NodeShell as usize + 1] = [
+pub(super) const ROWS: [Row; LessonAssumption::PodShell as usize + 1] = [
     Row {
         id: "node-name",
         when: "A lesson names a node, but does not describe its cluster.",
@@ -59,7 +60,7 @@ pub(super) const ROWS: [Row; LessonAssumption::NodeShell as usize + 1] = [
     },
     Row {
         id: "placeholder",
-        when: "A command contains a placeholder, or a variable that is never set.",
+        when: "A command contains a placeholder, or the shell expands a variable that was never set.",
         then: "The reader fills in the name that fits.",
         what: "the reader has to fill in `{subject}`",
         assumed: "it is assumed to be {detail}",
@@ -75,8 +76,8 @@ pub(super) const ROWS: [Row; LessonAssumption::NodeShell as usize + 1] = [
     },
     Row {
         id: "retyped",
-        when: "A command contains no-break spaces, typographic quotes or dashes, highlighting marks, or an indented \
-            `EOF`.",
+        when: "A command contains no-break spaces, colour codes, typographic quotes or dashes, highlighting marks, or \
+            an indented `EOF`.",
         then: "The reader types the command without them.",
         what: "a shell would misread {subject} of the command",
         assumed: "the reader is assumed to correct that",
@@ -133,6 +134,14 @@ pub(super) const ROWS: [Row; LessonAssumption::NodeShell as usize + 1] = [
         what: "the lesson has not left the shell of {subject} with `exit`",
         assumed: "the command is assumed to be for {detail}",
         setting: Some("`exit`, or `ssh NODE` before the command"),
+    },
+    Row {
+        id: "pod-shell",
+        when: "A lesson opens a shell in a container, and goes on below a heading without a later `exit`.",
+        then: "The reader has left the shell at the heading.",
+        what: "the lesson has not left {subject} with `exit`",
+        assumed: "the command is assumed to be for the reader's machine",
+        setting: Some("`exit` after the last command for the container"),
     },
 ];
 

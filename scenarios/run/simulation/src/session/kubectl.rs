@@ -100,6 +100,14 @@ impl Kubectl {
         self.requests = 1 << 32;
     }
 
+    pub(super) fn report_readings(&mut self) {
+        self.program.process.program.reports_readings = true;
+    }
+
+    pub(super) fn take_readings(&mut self) -> Vec<kubectl::Reading> {
+        std::mem::take(&mut self.program.readings)
+    }
+
     /// It runs in a container, with these files of the pod's ServiceAccount.
     pub(super) fn put_in_pod(&mut self, pod: kubectl::InPod) {
         self.program.process.program.pod = Some(pod);

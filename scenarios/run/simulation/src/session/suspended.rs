@@ -15,6 +15,8 @@ pub(super) struct Suspended<P: Program> {
     pub(super) waiting: Option<P::Call>,
     /// What it has reported at its end.
     pub(super) errors: Vec<P::Error>,
+    /// Those that the session has not taken yet.
+    pub(super) readings: Vec<kubectl::Reading>,
 }
 
 /// Output of a program up to its next call.
@@ -34,7 +36,7 @@ const SHORT: usize = 4;
 
 impl<P: Program> Suspended<P> {
     pub(super) fn new(process: Process<P>) -> Self {
-        Suspended { process, stack: Coroutine::default(), waiting: None, errors: Vec::new() }
+        Suspended { process, stack: Coroutine::default(), waiting: None, errors: Vec::new(), readings: Vec::new() }
     }
 
     /// Runs the program up to its next call or its end.
@@ -46,6 +48,7 @@ impl<P: Program> Suspended<P> {
         let answered = self.process.answered();
         self.process.forget(&run);
         self.errors = run.errors;
+        self.readings.extend(run.readings);
         let exit = match run.progress {
             Progress::Done { exit_code } => Some(exit_code),
             Progress::Waiting(call) => {

@@ -1,13 +1,14 @@
 //! Gives the outcome of a command its facts, also those that a job reports after the next command was typed.
 
 use page::Command;
+use simulation::assumptions::LessonAssumption;
 use simulation::session::ProcessId;
-use simulation::session::workstation::CommandFacts;
+use simulation::session::workstation::{CommandFacts, TerminalId};
 
 use super::with;
 use crate::call::Call;
 use crate::errors::Fallible;
-use crate::host::borrow;
+use crate::host::{Host, borrow};
 use crate::page::{LeftOut, Outcome, find_lack};
 
 /// What a command has done so far.
@@ -15,6 +16,24 @@ pub(super) fn read_facts(call: &Call<'_>, process: ProcessId) -> Fallible<Comman
     let mut host = borrow(call.host);
     host.collect()?;
     Ok(host.processes.entry(process).or_default().facts.clone())
+}
+
+/// Notes the variables that the shell has filled in for a command, and the files that the command has written.
+pub(super) fn learn_from(call: &Call<'_>, at: TerminalId, outcome: &Outcome) {
+    let Host { session: Some(session), page: Some(following), .. } = &mut *borrow(call.host) else { return };
+    for (name, value) in &outcome.facts.filled {
+        following.assume(LessonAssumption::Placeholder, &format!("${name}"), value);
+    }
+    following.note_written(session, at, outcome);
+    if outcome.facts.cluster.is_some() {
+        following.recorded_revision = 0;
+    }
+}
+
+pub(super) fn record_generated(call: &Call<'_>) {
+    if let Host { session: Some(session), page: Some(following), .. } = &mut *borrow(call.host) {
+        following.record_generated(session.world());
+    }
 }
 
 /// Why a program that a command has called did not run.
@@ -38,7 +57,7 @@ pub(super) fn update_outcomes(call: &Call<'_>) -> Fallible<()> {
         let lack = explain_lack(call, command, &outcome)?;
         with(call, |following| {
             if outcome.left_out.is_none() && lack.is_some() {
-                outcome.leave_out(following.unsimulated.reason(command, lack));
+                outcome.leave_out(following.unsimulated.reason(command, &outcome.facts, lack));
             }
             following.run.outcomes.insert(number, outcome);
         })?;

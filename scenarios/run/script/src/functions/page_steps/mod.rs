@@ -12,11 +12,13 @@ mod settle;
 mod terminals;
 mod watching;
 
+use std::collections::BTreeMap;
+
 use page::{Command, Directive, Place, Step};
 use regex::Regex;
 use rhai::Dynamic;
 use simulation::assumptions::LessonAssumption;
-use simulation::session::workstation::{Awaited, TerminalId};
+use simulation::session::workstation::{Awaited, TerminalId, UnsetVariables};
 use simulation::session::{Nanos, ProcessId};
 use simulation::transcript::Kind;
 
@@ -95,7 +97,13 @@ pub(crate) fn step(call: &Call<'_>) -> Fallible<Dynamic> {
 pub(crate) fn type_command(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> {
     open(call)?;
     course::go_to(call, command.line)?;
-    of_line(call, command.line, || carry_out(call, command, number))
+    facts::record_generated(call);
+    let done = of_line(call, command.line, || carry_out(call, command, number));
+    facts::record_generated(call);
+    if let Some(session) = &mut borrow(call.host).session {
+        UnsetVariables(session).offer_values(BTreeMap::new());
+    }
+    done
 }
 
 /// Carries out a step so that the transcript knows its line, with all that the step has assumed.
@@ -195,9 +203,10 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
             .map(|known| readable(&known.output).into_owned())
             .unwrap_or_default();
     }
-    outcome.is_guessed = with(call, |following| following.has_guessed())?;
     facts::update_outcomes(call)?;
     outcome.facts = facts::read_facts(call, process)?;
+    facts::learn_from(call, at, &outcome);
+    outcome.is_guessed = with(call, |following| following.has_guessed())?;
     outcome.unplaced_excerpts = report_unplaced_excerpts(call, command, &outcome)?;
     let handles_image = outcome.facts.has_handled_image;
     outcome.has_other_output =
@@ -206,8 +215,10 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     let lack = facts::explain_lack(call, command, &outcome)?;
     let unsimulated = with(call, |following| match lack {
         // A build counts as run, but a variable or a file that gets its output does not have a reader's value.
-        None if handles_image => following.unsimulated.reason(command, Some(LeftOut::program("docker"))).and(None),
-        lack => following.unsimulated.reason(command, lack),
+        None if handles_image => {
+            following.unsimulated.reason(command, &outcome.facts, Some(LeftOut::program("docker"))).and(None)
+        }
+        lack => following.unsimulated.reason(command, &outcome.facts, lack),
     })?;
     let refused = explain_refused(call, &text, &outcome.output)?.filter(|_| !command.fails);
     let is_excused = outcome.is_planned_timeout || unsimulated.is_some() && outcome.exit != Some(0);
@@ -377,9 +388,15 @@ fn check_failure(call: &Call<'_>, command: &Command, outcome: &Outcome) -> Falli
 fn filled(call: &Call<'_>, command: &Command) -> Fallible<Result<String, LeftOut>> {
     let mut host = borrow(call.host);
     let host = &mut *host;
-    let (Some(session), Some(following)) = (&host.session, &mut host.page) else { return Ok(Ok(command.text.clone())) };
+    let (Some(session), Some(following)) = (&mut host.session, &mut host.page) else {
+        return Ok(Ok(command.text.clone()));
+    };
     let text = following.run.page.plan.filled(command.line, &command.text);
-    Ok(following.filled(&Command { text, ..command.clone() }, session))
+    let filled = following.filled(&Command { text, ..command.clone() }, session);
+    if let Ok(text) = &filled {
+        following.offer_variables(command, text, session);
+    }
+    Ok(filled)
 }
 
 /// Waits until a command is done; true if it goes on, as a watch does.
@@ -470,6 +487,7 @@ pub(crate) fn end_page(call: &Call<'_>) -> Fallible<Dynamic> {
     course::go_to(call, 0)?;
     end_section(call, 0)?;
     facts::update_outcomes(call)?;
+    facts::record_generated(call);
     course::check_failing(call)?;
     Ok(Dynamic::UNIT)
 }

@@ -41,6 +41,9 @@ pub(super) fn terminal_for(call: &Call<'_>, command: &Command) -> Fallible<Optio
         let opened = inside || reopen_shell(call, command, at)?;
         return Ok(opened.then_some(at));
     }
+    if inside && command.is_place_guessed {
+        with(call, |following| following.assume(LessonAssumption::PodShell, "the shell in the container", ""))?;
+    }
     if inside || command.place == Place::Machine && borrow(call.host).session()?.is_on_node(at) {
         let node = borrow(call.host).session()?.node_at(at);
         with(call, |following| following.left_node = node.or(following.left_node))?;
@@ -205,5 +208,6 @@ fn stop(call: &Call<'_>, Open { at, process, command, .. }: Open) -> Fallible<()
             }
         }
     })?;
+    super::facts::record_generated(call);
     super::facts::update_outcomes(call)
 }

@@ -296,3 +296,22 @@ impl Session {
         }
     }
 }
+
+/// Gives values to the variables that a lesson leaves to its reader.
+pub struct UnsetVariables<'a>(pub &'a mut Session);
+
+impl UnsetVariables<'_> {
+    /// Whether no shell of the machine has assigned or unset a variable.
+    pub fn is_untouched(&self, name: &str) -> bool {
+        self.0.workstation.as_ref().is_some_and(|station| !station.machine.has_assigned(name))
+    }
+
+    /// Offers values to the commands that are typed until the next offer. A shell uses a value only where it expands
+    /// the variable and finds it unset, and reports that in [`CommandFacts::filled`].
+    pub fn offer_values(&mut self, values: BTreeMap<String, String>) {
+        let next_command = self.0.processes.len() as u32 + 1;
+        if let Some(station) = &mut self.0.workstation {
+            station.machine.offer_values(next_command, values);
+        }
+    }
+}

@@ -173,6 +173,9 @@ impl ClientIo<'_> {
         let setup = self.world.setup().clone();
         kubectl.machine = files.map(|files| Arc::new(Seen { files, web, setup }) as Arc<dyn Files + Send + Sync>);
         kubectl.live = true;
+        if self.station.is_some() {
+            kubectl.report_readings();
+        }
         kubectl.report.changes = Some(Vec::new());
         if let Some(pod) = pod {
             kubectl.put_in_pod(pod);
@@ -212,6 +215,18 @@ impl ClientIo<'_> {
         let Some(Running { program: Program::Kubectl(kubectl), exit, .. }) = self.processes.get_mut(&process) else {
             return;
         };
+        let readings = kubectl.take_readings();
+        if !readings.is_empty()
+            && let Some(station) = &mut self.station
+        {
+            // No typed command has started a kubectl in a container, so the latest command gets its readings.
+            let command = match client.caller {
+                Caller::Program(request) => station.find_command(request),
+                Caller::Container(..) => None,
+            };
+            station.facts.of(command.unwrap_or(station.command)).readings.extend(readings);
+        }
+
         let notices = kubectl.take_notices();
         let changes = kubectl.report.changes.as_mut().map_or_else(Vec::new, std::mem::take);
         let request = match client.caller {
@@ -377,6 +392,10 @@ impl Files for Seen {
 
     fn folders(&self, path: &str) -> Vec<String> {
         self.entries(path, FileKind::Directory).unwrap_or_default()
+    }
+
+    fn is_link(&self, path: &str) -> bool {
+        self.files.read_link(path).is_ok()
     }
 
     fn fetch(&self, url: &str) -> Option<Result<String, String>> {

@@ -2,10 +2,12 @@
 //!
 //! A fact belongs to the command that has started the program, so it is the same in a pipe, a loop or a background job.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use container::JournalEntry;
+use container::files::FileWrite;
 use container_data::{Notice, NoticeKind};
-use kubectl::KubectlError;
+use kubectl::{KubectlError, Reading, clean_path};
 use wavetank_reports::account::Refusal;
 
 use super::Workstation;
@@ -25,6 +27,12 @@ pub struct CommandFacts {
     pub failures: Vec<KubectlFailure>,
     /// In the order of the requests.
     pub changes: Vec<ObjectChange>,
+    /// The files that its programs have written on the learner's machine and on nodes, by their absolute paths.
+    pub written: BTreeMap<String, FileWrite>,
+    /// The unset variables that a shell has expanded for it, with the values that were offered.
+    pub filled: BTreeMap<String, String>,
+    /// The ages and measurements that kubectl has printed for it.
+    pub readings: BTreeSet<Reading>,
     /// Why URLs that it has asked for had no content.
     pub url_errors: Vec<WebError>,
     /// Whether it has opened an editor in which a person would have changed a file.
@@ -68,6 +76,11 @@ impl CommandFacts {
             self.note_cluster(change);
         }
         self.changes.extend(later.changes);
+        for (path, write) in later.written {
+            self.note_write(path, write);
+        }
+        self.filled.extend(later.filled);
+        self.readings.extend(later.readings);
         self.has_left_file_unedited |= later.has_left_file_unedited;
         self.has_handled_image |= later.has_handled_image;
     }
@@ -88,6 +101,21 @@ impl CommandFacts {
     pub fn remove_notices(&self, output: &str) -> String {
         let is_notice = |line: &&str| self.notices.iter().any(|it| !it.text.is_empty() && line.contains(&it.text));
         Vec::from_iter(output.lines().filter(|line| !is_notice(line))).join("\n")
+    }
+
+    fn note_write(&mut self, path: String, write: FileWrite) {
+        let write = match write {
+            // `sed -i` edits a file by moving a temporary file to its place.
+            FileWrite::Move(from) => match self.written.remove(&clean_path(&from)) {
+                Some(FileWrite::Move(first)) => FileWrite::Move(first),
+                Some(_) => FileWrite::Edit,
+                None => FileWrite::Move(clean_path(&from)),
+            },
+            write => write,
+        };
+        if write != FileWrite::Edit || !self.written.contains_key(&path) {
+            self.written.insert(path, write);
+        }
     }
 
     pub(super) fn note_notice(&mut self, notice: Notice) {
@@ -146,6 +174,17 @@ impl Workstation {
     /// The typed command for which a program of the machine waits for the reply to a request.
     pub(super) fn find_command(&self, request: u64) -> Option<ProcessId> {
         self.machine.find_origin(request).map(|origin| ProcessId(origin.input))
+    }
+
+    /// Gives each command the files that it has written, and the variables that were filled in for it.
+    pub(super) fn collect_journal(&mut self) {
+        for (origin, entry) in self.machine.take_journal() {
+            let facts = self.facts.of(ProcessId(origin.input));
+            match entry {
+                JournalEntry::Wrote { path, write } => facts.note_write(clean_path(&path), write),
+                JournalEntry::Filled { name, value } => drop(facts.filled.insert(name, value)),
+            }
+        }
     }
 
     /// Gives each command the notices of the machine's programs.

@@ -36,6 +36,7 @@ impl Hosts<'_> {
         self.write_log_files();
         let requests = self.station.machine.run(now);
         self.station.collect_notices();
+        self.station.collect_journal();
         self.open_log_files();
         self.pass_signals();
         for overrun in self.station.machine.take_overruns().iter().filter(|overrun| overrun.exceeded.is_budget()) {

@@ -53,6 +53,8 @@ use wavetank_engine::container::{Container, Reply};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::setup::Setup;
 
+#[doc(hidden)]
+pub use self::api::UnsetVariables;
 pub(super) use self::clients::Client;
 #[doc(hidden)]
 pub use self::clusters::Clusters;
@@ -71,6 +73,8 @@ use self::typed::Terminal;
 use super::ProcessId;
 use crate::web::Web;
 pub use crate::web::{URLS, saved_as, saved_pages};
+#[doc(hidden)]
+pub use container::files::FileWrite;
 
 /// What assumptions name in the place of a pod.
 const TERMINAL: &str = "the terminal";
@@ -142,6 +146,7 @@ impl Workstation {
         machine::copy_project(&mut machine, desk.project, &folder, files, |path| copied.insert(path.to_owned()));
         let web = Web::new(files.clone(), desk.web);
         let kubeconfigs = KubeconfigFiles::install(kubeconfigs, &mut machine);
+        machine.keep_journal();
 
         Workstation {
             machine,

@@ -1,0 +1,77 @@
+//! A lesson's output may differ from the run's only where the run has generated the value.
+
+use crate::folder::Folder;
+
+const OF_ANOTHER_CLUSTER: &str = r#"```console
+$ kubectl create deployment web --image=nginx:1.27 --replicas=2 >/dev/null
+$ kubectl create service nodeport free --tcp=80 >/dev/null
+$ kubectl create service nodeport fixed --tcp=80 --node-port=30080 >/dev/null
+$ kubectl create service clusterip inner --tcp=80 --clusterip=10.96.0.77 >/dev/null
+$ kubectl get services free fixed inner
+NAME    TYPE        CLUSTER-IP   EXTERNAL-IP   PORT(S)        AGE
+free    NodePort    10.0.3.4     <none>        80:31999/TCP   4m
+fixed   NodePort    10.0.3.5     <none>        80:30080/TCP   4m
+inner   ClusterIP   10.96.0.77   <none>        80/TCP         4m
+$ kubectl get pods -o wide
+NAME                   READY   STATUS    RESTARTS   AGE   IP           NODE          NOMINATED NODE   READINESS GATES
+web-5d59d67564-2w8pf   1/1     Running   0          14m   10.244.1.7   kind-worker   <none>           <none>
+web-5d59d67564-zk4xq   1/1     Running   0          14m   10.244.1.8   kind-worker   <none>           <none>
+$ kubectl get deployment web --no-headers | awk '{print $1, $5}'
+web 3h2m
+$ kubectl describe deployment web | grep -e Creation -e Scaled
+CreationTimestamp:      Mon, 02 Dec 2019 15:20:11 +0200
+  Normal  ScalingReplicaSet  14m   deployment-controller  Scaled up replica set web-5d59d67564 from 0 to 2
+$ kubectl create configmap app --from-literal=a='750m 30s 8.8.8.8 db-https 2026-01-01T00:00:09Z' >/dev/null
+$ kubectl get configmap app -o yaml | grep -e ' a:' -e resourceVersion -e uid
+  a: 750m 30s 8.8.8.8 db-https 2026-01-01T00:00:09Z
+  resourceVersion: "98765"
+  uid: b4952dc3-d670-11e5-8cd0-68f728db1985
+$ date
+Tue Mar  5 10:11:12 UTC 2024
+```
+"#;
+
+#[test]
+fn only_generated_values_may_differ() {
+    let folder = Folder::new("generated-values");
+    folder.write("lab.md", OF_ANOTHER_CLUSTER);
+    folder.run("test lab.md").ends(0);
+
+    for (right, wrong) in [
+        ("30080/", "30081/"),
+        ("10.96.0.77  ", "10.96.0.78  "),
+        ("a: 750m", "a: 100m"),
+        ("a: 750m 30s", "a: 750m 60s"),
+        ("a: 750m 30s 8.8.8.8", "a: 750m 30s 8.8.4.4"),
+        ("a: 750m 30s 8.8.8.8 db-https", "a: 750m 30s 8.8.8.8 db-pgsql"),
+        ("09Z\n", "08Z\n"),
+        ("kind-worker", "<none>     "),
+    ] {
+        folder.write("lab.md", &OF_ANOTHER_CLUSTER.replace(right, wrong));
+        folder.run("test lab.md").ends(1).says(wrong.trim());
+    }
+}
+
+#[test]
+fn an_updated_output_keeps_its_nodes() {
+    let folder = Folder::new("kept-nodes");
+    let commands = "kubectl cordon kind-worker2 >/dev/null\nkubectl run db --image=redis:7\nkubectl get pods -o wide";
+    folder.write("lab.md", &format!("```sh\n{commands}\n```\n"));
+    folder.run("run lab.md --update").ends(0);
+    folder.run("test lab.md").ends(0);
+
+    let moved = folder.read("lab.md").replace("cordon kind-worker2", "cordon kind-worker");
+    folder.write("lab.md", &moved);
+    folder.run("test lab.md").ends(1).says("a pod is on another node");
+    folder.write("lab.md", &moved.replace("kind-worker   ", "[..]          "));
+    folder.run("test lab.md").ends(0);
+}
+
+#[test]
+fn an_update_replaces_a_shortened_output_with_a_wrong_value() {
+    let folder = Folder::new("shortened-output");
+    folder.write("lab.md", "```console\n$ printf 'a\\ncpu: 10m\\n'\n...\ncpu: 900m\n```\n");
+    folder.run("test lab.md").ends(1);
+    folder.run("run lab.md --update").ends(0);
+    folder.run("test lab.md").ends(0);
+}
