@@ -50,6 +50,9 @@ fn variables_and_files_pass_a_lack_on_until_they_are_filled_again() {
         ("helm list --filter '> v.txt' > out-$W.txt", true),
         ("echo $V; cat v.txt /dev/null", false),
         ("cat out-1.txt", true),
+        ("helm list | tee /tmp/nodes > out", true),
+        ("kubectl get nodes", false),
+        ("cat out", true),
     ];
     let folder = pass("written-files", &commands.map(|(text, _)| format!("$ {text}")).join("\n"));
     folder.run("run lab.md -o report.json").ends(0);

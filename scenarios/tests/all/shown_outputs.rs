@@ -26,6 +26,10 @@ $ kubectl get configmap app -o yaml | grep -e ' a:' -e resourceVersion -e uid
   a: 750m 30s 8.8.8.8 db-https 2026-01-01T00:00:09Z
   resourceVersion: "98765"
   uid: b4952dc3-d670-11e5-8cd0-68f728db1985
+$ kubectl create configmap dry --dry-run=server -o jsonpath='{.metadata.uid}'
+c4952dc3-d670-11e5-8cd0-68f728db1985
+$ echo 'configMapGenerator: [{name: game, literals: [a=b]}]' > kustomization.yaml; kubectl apply -k .
+configmap/game-m9dm2f92bt created
 $ date
 Tue Mar  5 10:11:12 UTC 2024
 ```

@@ -117,6 +117,8 @@ pub enum ReadingKind {
     Usage,
     /// A local address with a port that the user has left open.
     LocalPort,
+    /// The uid of an object that a dry run has made, and that is therefore not stored.
+    Uid,
     /// The part of a name that kubectl has made up: a random suffix, or a hash.
     Random,
 }

@@ -7,8 +7,10 @@ use crate::{Page, update};
 
 fn updated(text: &str, outputs: &[&str]) -> String {
     let outputs: Vec<(usize, String)> = outputs.iter().map(|output| (*output).to_owned()).enumerate().collect();
-    let once = update(&Page::parse(text).unwrap(), &outputs, &crate::Generated::default());
-    let twice = update(&Page::parse(&once).unwrap(), &outputs, &crate::Generated::default());
+    let mut generated = crate::Generated::default();
+    generated.add_reading("web", "9s", crate::Form::Duration);
+    let once = update(&Page::parse(text).unwrap(), &outputs, &generated);
+    let twice = update(&Page::parse(&once).unwrap(), &outputs, &generated);
     assert_eq!(once, twice, "a second update changes nothing");
     once
 }
@@ -169,8 +171,10 @@ proptest! {
         let text = page.concat();
         if let Ok(page) = Page::parse(&text) {
             for command in page.commands() {
-                crate::compare(&command.text, &printed, &command.text);
-                crate::compare(&printed, &text, "");
+                let mut generated = crate::Generated::default();
+                generated.add_value("a", crate::Form::NamePart);
+                crate::compare(&command.text, &printed, &command.text, &generated);
+                crate::compare(&printed, &text, "", &generated);
                 for placeholder in crate::placeholders(&command.text) {
                     prop_assert!(command.text.get(placeholder.range.clone()).is_some());
                     crate::fill(&placeholder, &[printed.clone(), text.clone()]);

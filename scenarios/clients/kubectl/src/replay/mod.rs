@@ -151,6 +151,17 @@ impl<'a, 'f> Session<'a, 'f> {
         self.note_reading(kind, before.map_or("", String::as_str), &row[column]);
     }
 
+    /// Reports what the API server has generated for a dry run. The host cannot find these values in the cluster.
+    fn note_unstored(&mut self, object: &Value) {
+        self.note_reading(ReadingKind::Uid, "", text(object, "/metadata/uid"));
+        let prefix = object["metadata"]["generateName"].as_str();
+        let of_name = prefix.and_then(|prefix| text(object, "/metadata/name").strip_prefix(prefix));
+        let volumes = list(object, "/spec/volumes").iter().map(|volume| text(volume, "/name"));
+        for suffix in volumes.filter_map(|name| name.strip_prefix("kube-api-access-")).chain(of_name) {
+            self.note_reading(ReadingKind::Random, "", suffix);
+        }
+    }
+
     pub fn print(&mut self, text: &str) {
         self.replay.print(text);
     }
@@ -211,6 +222,9 @@ impl<'a, 'f> Session<'a, 'f> {
                             self.warned.push(warning);
                             self.warn(warning);
                         }
+                    }
+                    if call.dry_run {
+                        self.note_unstored(body);
                     }
                     if call.verb == ApiVerb::Watch {
                         self.replay.watches += 1;

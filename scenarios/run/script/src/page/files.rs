@@ -242,8 +242,8 @@ impl Following {
 /// Whether a command succeeds without a file and writes all of it, as `tee` and `cp` do.
 fn creates_file(session: &Session, at: TerminalId, command: &str, file: &UsedFile) -> bool {
     let trial = Trial::run(&mut session.clone(), at, command);
-    trial.exit.is_some_and(|exit| exit.code == 0 && exit.stderr.is_empty())
-        && trial.facts.written.get(&file.absolute).is_some_and(|write| *write != FileWrite::Edit)
+    trial.exit.as_ref().is_some_and(|exit| exit.code == 0 && exit.stderr.is_empty())
+        && trial.find_write(&file.absolute).is_some_and(|write| *write != FileWrite::Edit)
 }
 
 /// Whether the text around a block says "save this as" or "create" for a file, and does not only mention it.

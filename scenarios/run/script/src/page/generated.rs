@@ -87,11 +87,13 @@ fn record_readings(generated: &mut Generated, outcome: &Outcome) {
             ReadingKind::AgeInTable | ReadingKind::AgeInText => Form::Duration,
             ReadingKind::Usage => Form::Number,
             ReadingKind::LocalPort => Form::AddressAndPort,
-            ReadingKind::Random => {
-                generated.add_value(word, Form::NamePart);
-                continue;
-            }
+            ReadingKind::Random => Form::NamePart,
+            ReadingKind::Uid => Form::Uid,
         };
+        if matches!(form, Form::NamePart | Form::Uid) {
+            generated.add_value(word, form);
+            continue;
+        }
         generated.add_reading(&reading.before, word, form);
         if words_before.get(word).is_some_and(|before| before.contains(reading.before.as_str())) {
             words_before.remove(word);

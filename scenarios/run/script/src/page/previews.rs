@@ -151,7 +151,7 @@ fn previews_drafts(
     drafts: &BTreeMap<String, String>,
 ) -> bool {
     let trial = Trial::run(&mut session.clone(), at, text);
-    if trial.may_have_written() || !trial.facts.changes.is_empty() {
+    if trial.may_have_written() || trial.has_changed_object() {
         return false;
     }
     let mut copy = session.clone();

@@ -1,6 +1,6 @@
 //! Types a command in a copy of the run, to see what it does to files before the reader types it.
 
-use simulation::session::workstation::{Awaited, CommandFacts, TerminalId};
+use simulation::session::workstation::{Awaited, CommandFacts, FileWrite, TerminalId};
 use simulation::session::{Exit, Nanos, Session};
 
 use super::MAX_EVENTS_AHEAD;
@@ -11,7 +11,8 @@ const LONGEST: Nanos = 5_000_000_000;
 pub(super) struct Trial {
     /// `None` if the command keeps running.
     pub exit: Option<Exit>,
-    pub facts: CommandFacts,
+    /// `None` if the command has only printed.
+    facts: Option<CommandFacts>,
 }
 
 impl Trial {
@@ -34,12 +35,21 @@ impl Trial {
         if exit.is_none() {
             copy.interrupt_terminal(at);
         }
-        Trial { exit, facts: copy.take_facts().remove(&process).unwrap_or_default() }
+        Trial { exit, facts: copy.take_facts().remove(&process) }
+    }
+
+    pub fn has_changed_object(&self) -> bool {
+        self.facts.as_ref().is_some_and(|facts| !facts.changes.is_empty())
+    }
+
+    /// How the command has written the file with this absolute path.
+    pub fn find_write(&self, path: &str) -> Option<&FileWrite> {
+        self.facts.as_ref()?.written.get(path)
     }
 
     /// Whether the command has written a file, or might have with a real editor or a program that is not simulated.
     pub fn may_have_written(&self) -> bool {
-        let facts = &self.facts;
+        let Some(facts) = &self.facts else { return false };
         !facts.written.is_empty() || facts.has_left_file_unedited || facts.find_missing_program().is_some()
     }
 }

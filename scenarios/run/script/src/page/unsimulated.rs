@@ -19,10 +19,16 @@ impl Unsimulated {
     pub fn reason(&mut self, command: &Command, facts: &CommandFacts, own: Option<LeftOut>) -> Option<LeftOut> {
         let mut files = Vec::from_iter(facts.written.keys().map(String::as_str));
         files.extend(list_redirections_in_container(command));
-        let is_replaced = |path: &str| files.contains(&path) && facts.written.get(path) != Some(&FileWrite::Edit);
+        // A bare word means a file only if the writer has used it too: `kubectl config` does not name `.kube/config`.
+        let bare_names = facts.written.keys().map(|path| strip_folder(path)).filter(|name| !name.contains('.'));
+        files.extend(bare_names.filter(|name| words(&command.text).any(|word| word == *name)));
+
+        let is_replaced = |path: &str| {
+            files.contains(&path)
+                && !facts.written.iter().any(|(own, write)| *write == FileWrite::Edit && is_name_of(path, own))
+        };
         let read = list_read(&command.text);
-        let is_read =
-            |path: &str| read.iter().any(|name| strip_folder(name) == strip_folder(path) && is_name_of(name, path));
+        let is_read = |path: &str| read.iter().any(|word| names_path(word, path));
         let inherited = self.0.iter().find(|(path, _)| is_read(path) && !is_replaced(path));
         let reason = own.or_else(|| inherited.map(|(_, reason)| reason.clone()));
 
@@ -58,6 +64,10 @@ pub(crate) fn find_lack(command: &Command, outcome: &Outcome) -> Option<LeftOut>
             && shown.is_some_and(|shown| page::distance(shown, &outcome.output) == 0)
     };
     (notices.iter().any(counts) && !is_as_shown()).then_some(LeftOut::NotSimulated(None))
+}
+
+fn names_path(word: &str, path: &str) -> bool {
+    word == path || word.contains(['.', '/']) && strip_folder(word) == strip_folder(path) && is_name_of(word, path)
 }
 
 /// The files and variables that a command may read. Only its first call sees the exit code of the previous command.
