@@ -67,6 +67,8 @@ fn an_updated_output_keeps_its_nodes() {
     let moved = folder.read("lab.md").replace("cordon kind-worker2", "cordon kind-worker");
     folder.write("lab.md", &moved);
     folder.run("test lab.md").ends(1).says("a pod is on another node");
+    folder.write("lab.md", &moved.replace("redis:7", "redis:7; sleep 30"));
+    folder.run("test lab.md").ends(0).prints_error("Assumed: the output is from another cluster");
     folder.write("lab.md", &moved.replace("kind-worker   ", "[..]          "));
     folder.run("test lab.md").ends(0);
 }

@@ -11,6 +11,7 @@ use super::page::{is_endless_wait, is_judged, is_shown_below_block, name_line};
 /// Each warning is a sentence.
 pub(super) fn list_warnings(run: &PageRun) -> Vec<String> {
     let mut warnings = Vec::new();
+    let excused = run.list_excused_placements();
     let mut uncompared: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (number, command) in run.page.commands().enumerate() {
         let Some(outcome) = run.outcomes.get(&number) else { continue };
@@ -30,6 +31,12 @@ pub(super) fn list_warnings(run: &PageRun) -> Vec<String> {
             && !is_shown_below_block(run, number, error)
         {
             warnings.push(format!("{place}: a call of kubectl fails, without failing the test: {error}"));
+        }
+        if excused.contains(&number) {
+            warnings.push(format!(
+                "{place}: a pod is on another node than shown. Assumed: the output is from another cluster. \
+                 Run with --update, or write `[..]` if any node will do"
+            ));
         }
         if let Some(reason) = explain_uncompared(run, number, command) {
             uncompared.entry(reason).or_default().push(place);

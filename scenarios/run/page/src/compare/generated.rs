@@ -29,6 +29,8 @@ pub struct Generated {
     is_pinned: BTreeMap<String, bool>,
     /// Whether the run has another seed than the lesson, so that the scheduler makes other choices.
     pub has_other_seed: bool,
+    /// Whether the name of one of this cluster's nodes is compared, wherever the output comes from.
+    pub compares_all_nodes: bool,
 }
 
 impl Generated {

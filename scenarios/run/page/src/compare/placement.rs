@@ -23,6 +23,9 @@ pub(super) fn is_misplaced(shown: &[String], printed: &[String], generated: &Gen
     if generated.has_other_seed {
         return false;
     }
+    if generated.compares_all_nodes && !fits(&|it| keeps_node(it) || !generated.has_node(it.shown)) {
+        return true;
+    }
 
     let has_ages = has(Form::AgeCell);
     let differs_only_in_nodes = has_ages && has(Form::Address) && fits(&|it| !keeps_node(it));

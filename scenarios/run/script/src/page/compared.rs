@@ -2,18 +2,35 @@
 
 use std::collections::BTreeMap;
 
-use page::{Comparison, compare};
+use page::{Comparison, Generated, compare};
 
 use super::PageRun;
 
 impl PageRun {
     /// The result for each command below which the page shows an output that the run has too, by the command's number.
     pub fn comparisons(&self) -> BTreeMap<usize, Comparison> {
-        let generated = self.list_generated();
+        self.compare_outputs(&self.list_generated())
+    }
+
+    /// The commands whose shown outputs pass only if they come from another cluster with the same names of nodes.
+    #[doc(hidden)]
+    pub fn list_excused_placements(&self) -> Vec<usize> {
+        let mut generated = self.list_generated();
+        let mut excused = self.compare_outputs(&generated);
+        excused.retain(|_, result| *result == Comparison::SameButGenerated);
+        if !excused.is_empty() {
+            generated.compares_all_nodes = true;
+            let strict = self.compare_outputs(&generated);
+            excused.retain(|number, _| matches!(strict[number], Comparison::Differs { .. }));
+        }
+        excused.into_keys().collect()
+    }
+
+    fn compare_outputs(&self, generated: &Generated) -> BTreeMap<usize, Comparison> {
         let compared = |(number, command): (usize, &page::Command)| {
             let shown = command.shown.as_ref().filter(|_| self.has_whole_output(number, command))?;
             let outcome = self.outcomes.get(&number)?;
-            let with = |printed: &str| compare(&shown.text, printed, &command.text, &generated);
+            let with = |printed: &str| compare(&shown.text, printed, &command.text, generated);
             let is_right = |result: &Comparison| !matches!(result, Comparison::Differs { .. });
             let own = with(&outcome.output);
             if is_right(&own) {
