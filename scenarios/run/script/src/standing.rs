@@ -250,11 +250,7 @@ impl Standing {
             Sort::Always | Sort::Never if self.checked => (true, format!("for {time}")),
             Sort::Always | Sort::Never => (false, format!("for {time}{}", self.reason())),
             Sort::Eventually => (false, format!("not in the {time} until the script ended{}", self.reason())),
-            Sort::Within(length) => {
-                let rest = duration::text(length.saturating_sub(passed));
-                let hint = format!("to wait for the remaining time, end the script with run_for(\"{rest}\")");
-                (false, format!("not in the {time} until the script ended; {hint}"))
-            }
+            Sort::Within(_) => (false, format!("not in the {time} until the script ended")),
         }
     }
 }
@@ -262,8 +258,13 @@ impl Standing {
 impl Host {
     fn decide(&mut self, standing: &Standing, held: bool, remark: &str) -> Fallible<()> {
         let found = if held || standing.empty.is_some() { None } else { self.describe(&standing.observation) };
-        let remark = found.map_or_else(|| format!(" ({remark})"), |found| format!(" ({remark}: {found})"));
-        self.checked(held, &standing.message, &remark, standing.place.clone(), Some(standing.since))
+        let mut remark = found.map_or_else(|| remark.to_owned(), |found| format!("{remark}: {found}"));
+        let rest = standing.deadline().saturating_sub(self.now());
+        if !held && rest > 0 && matches!(standing.sort, Sort::Within(_)) && self.find_deleted_cluster().is_none() {
+            let rest = duration::text(rest);
+            remark += &format!("; to wait for the remaining time, end the script with run_for(\"{rest}\")");
+        }
+        self.checked(held, &standing.message, &format!(" ({remark})"), standing.place.clone(), Some(standing.since))
     }
 
     /// Records the result of an expectation. `since` is the time from which on it was tested.

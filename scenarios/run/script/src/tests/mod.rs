@@ -178,9 +178,9 @@ fn a_planned_action_runs_while_kubectl_waits_and_an_unreached_one_is_said_to_be_
 fn failed_expectations_are_kept_and_the_script_goes_on() {
     let run =
         plain("cluster();\nexpect(1 == 2, \"one is two\");\nif !expect(true, \"fine\") { throw 1; }\nrun_for(\"1s\");");
-    let expected = "[  0.000s] ✗ one is two   x.rhai:2\n[  0.000s] ✓ fine\n";
+    let expected = "[  0.000s] ✗ one is two (1 == 2 is false)   x.rhai:2\n[  0.000s] ✓ fine\n";
     assert_eq!((run.transcript.text(), run.exit_code(), run.checks.passed), (expected, 1, 1));
-    assert_eq!(run.checks.failed[0].message, "one is two");
+    assert_eq!(run.checks.failed[0].expected, "one is two");
 }
 
 #[test]
@@ -197,7 +197,7 @@ $ kubectl create deployment web --image=nginx:1.25 --replicas=2
 deployment.apps/web created
 ✓ both are ready
 false
-✗ nine (not within 1s)   x.rhai:6";
+✗ nine (not within 1s: pods().len() == 9 is false: 2 == 9)   x.rhai:6";
     assert_eq!((lines(run.transcript.text()).join("\n").as_str(), run.exit_code()), (expected, 1));
     let time = |line: usize| -> f64 {
         let line = run.transcript.text().lines().nth(line).unwrap();

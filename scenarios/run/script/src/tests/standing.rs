@@ -19,7 +19,11 @@ fn a_broken_rule_is_reported_once_with_what_broke_it() {
     ));
     let [two, six] = &run.checks.failed[..] else { panic!("{}", run.transcript.text()) };
     assert!(two.message.starts_with("two pods at most (broken when pod/web-"), "{}", two.message);
-    assert!(two.message.ends_with(" was created by replicaset-controller)"), "{}", two.message);
+    assert!(
+        two.message.ends_with(" was created by replicaset-controller: pods().len() <= 2 is false: 3 <= 2)"),
+        "{}",
+        two.message
+    );
     assert!(two.at < six.at && six.at < 6_000_000_000 && two.since == six.since, "{two:?} {six:?}");
     assert_eq!((two.expected.as_str(), two.place.line, six.place.line), ("two pods at most", 2, 3));
     assert_eq!((run.exit_code(), run.checks.passed), (1, 1));
@@ -42,7 +46,10 @@ fn what_comes_true_in_time_has_held() {
         run_for(\"10s\");"
     );
     let results = results(&text);
-    assert!(results[0].starts_with("✗ at once (not within 1ms)"), "{results:?}");
+    assert!(
+        results[0].starts_with("✗ at once (not within 1ms: pods().filter(…).len() == 2 is false: 0 == 2)"),
+        "{results:?}"
+    );
     assert!(
         results[1].starts_with("✓ sometime (after 4.") && results[2].starts_with("✓ soon (after 4."),
         "{results:?}"
@@ -55,8 +62,11 @@ fn what_the_script_does_not_wait_for_has_not_held() {
         "{WEB}eventually(|| pods().len() == 3, \"three\"); within(\"1m\", || pods().len() == 4, \"four\"); run_for(\"5s\");"
     );
     let results = results(&text);
-    assert!(results[0].starts_with("✗ three (not in the 5s until the script ended)"), "{results:?}");
-    let hint = "✗ four (not in the 5s until the script ended; \
+    assert!(
+        results[0].starts_with("✗ three (not in the 5s until the script ended: pods().len() == 3 is false: 2 == 3)"),
+        "{results:?}"
+    );
+    let hint = "✗ four (not in the 5s until the script ended: pods().len() == 4 is false: 2 == 4; \
                 to wait for the remaining time, end the script with run_for(\"55s\"))";
     assert!(results[1].starts_with(hint), "{results:?}");
 }
@@ -82,7 +92,8 @@ fn a_condition_may_depend_on_time_and_variables() {
         at(\"1s\", || n += 1); at(\"2s\", || n += 1); run_for(\"10s\");";
     let results = results(text);
     assert!(
-        results[0].starts_with("✓ counted (after 2s)") && results[1].starts_with("✗ early (broken)"),
+        results[0].starts_with("✓ counted (after 2s)")
+            && results[1].starts_with("✗ early (broken: seconds() < 3.0 is false: 3.0 < 3.0)"),
         "{results:?}"
     );
 }
