@@ -27,6 +27,11 @@ $ [ -z "$POD_NAME" ] && [[ -z $POD_NAME ]] && echo empty
 empty
 $ read -r A MY_POD <<< "a b"; echo $MY_POD
 b
+$ for p in a b; do PODS="$PODS $p"; done; echo $PODS
+a b
+$ echo 'echo "[$POD_NAME]"' > s.sh; bash s.sh; echo $POD_NAME | cat
+[]
+web
 $ POD=own; bash -c 'echo "[$POD]"'
 []"#;
     pass("unset-variables", transcript).run("run lab.md").says("has to fill in `$POD_NAME`");

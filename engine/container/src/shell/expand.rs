@@ -135,7 +135,9 @@ impl Expansion {
     /// The values of a parameter. The host may give an unset variable a value, unless a condition tests the variable.
     fn read_or_fill(&self, of: &Reference, state: &State, system: &mut System<'_>) -> Values {
         let values = self.values(of, state, system);
-        if values != Values::Unset || of.indirect || of.subscript != Subscript::None {
+        // A reader fills in a command while typing it, and changes no script.
+        let is_typed = state.interactive || state.is_below_prompt;
+        if !is_typed || values != Values::Unset || of.indirect || of.subscript != Subscript::None {
             return values;
         }
         let is_tested = match self.words.first() {

@@ -43,6 +43,8 @@ pub(super) struct State {
     pub calls: u32,
     pub line: u32,
     pub interactive: bool,
+    /// Whether it is a subshell of an interactive shell, and so runs a part of a typed command.
+    pub is_below_prompt: bool,
     /// The latest prompt.
     pub asked: String,
     /// Whether the script is a file, whose lines are in all messages.
@@ -112,6 +114,7 @@ impl Default for State {
             calls: 0,
             line: 0,
             interactive: false,
+            is_below_prompt: false,
             asked: String::new(),
             file: false,
             fields: Vec::new(),
@@ -153,6 +156,7 @@ impl State {
         state.arrived.clear();
         state.jobs.clear();
         state.opened.clear();
+        state.is_below_prompt |= state.interactive;
         state.interactive = false;
         state.inherited = self.gauge.measured();
         state

@@ -11,7 +11,10 @@ pub(crate) fn remove_colours(text: &str) -> Cow<'_, str> {
     static SEQUENCE: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"\x1b(?:\[[0-?]*[@-~]|\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\(B)").expect("the pattern is valid")
     });
-    if text.contains('\x1b') { SEQUENCE.replace_all(text, "") } else { Cow::Borrowed(text) }
+    let Some((before, _)) = text.split_once('\x1b') else { return Cow::Borrowed(text) };
+    // Within quotes, the author means the codes, as in a `printf` that prints in colour.
+    let is_quoted = ['\'', '"'].into_iter().any(|quote| before.matches(quote).count() % 2 == 1);
+    if is_quoted { Cow::Borrowed(text) } else { SEQUENCE.replace_all(text, "") }
 }
 
 /// The command with straight quotes and hyphens; `None` if it has them. Text in straight quotes, comments and

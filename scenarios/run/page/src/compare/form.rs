@@ -96,6 +96,8 @@ fn describe_times() -> String {
     let clock = r"\d\d:\d\d:\d\d(?:\.\d+)?";
     let numeric = format!(r"\d{{4}}[-/]\d\d[-/]\d\d[T ]{clock}(?:Z| ?[+-]\d\d:?\d\d)?");
     [
+        // `systemctl status` adds the age.
+        format!("{numeric} [A-Z]{{3,4}}; [0-9a-z ]+ ago"),
         // Older versions print times without quotes.
         format!("\"{numeric}\"|{numeric}"),
         format!(r"{day}, \d\d {month} \d{{4}} {clock} (?:[+-]\d{{4}}|GMT)"),

@@ -129,6 +129,12 @@ fn record_object(generated: &mut Generated, object: &Object, nodes: &[Arc<Object
         Kind::Pod => record_pod(generated, &json::to_json(object), nodes),
         Kind::Service => record_service(generated, &json::with_managed_fields(object)),
         Kind::Node => record_node(generated, &json::to_json(object)),
+        Kind::Lease => {
+            // A leader's identity is its host and a random id.
+            if let Some((_, id)) = text(&json::to_json(object), "/spec/holderIdentity").rsplit_once('_') {
+                generated.add_value(id, Form::Uid);
+            }
+        }
         Kind::Event => record_pull_times(generated, &json::to_json(object)),
         kind if kind.name() == "ConfigMap" => generated.add_source(&json::to_json(object)["data"].to_string()),
         _ => {}
