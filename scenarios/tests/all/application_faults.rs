@@ -132,7 +132,7 @@ fn mistakes_are_named_at_once() {
         (r#"wait("pods", "rolled out")"#, "a Pod has no rollout"),
         (r#"get("job/x").status"#, "write ?.status"),
         (r#"get("deployment/web").spec.ports[0]"#, "deployment.spec has no field `ports`"),
-        (r#"get("deployment/web").spec.template.spec.volumes[0]"#, "write ?[0]"),
+        (r#"get("deployment/web").spec.template.spec.volumes[0]"#, "write ?.get(0)"),
         (r#"for volume in get("deployment/web").spec.template.spec.volumes {}"#, "list ?? []"),
     ] {
         let start = r#"cluster(); kubectl("create deployment web --image=nginx"); run_for("5s");"#;
@@ -175,7 +175,7 @@ fn a_new_project_has_the_definitions_for_editors() {
     let folder = Folder::outside_of_repositories();
     folder.run("new --project").ends(0);
     let definitions = folder.read(".rhai/definitions/wavetank.d.rhai");
-    assert!(definitions.contains("\nfn fail_requests(pods: ?, share: ?, status: ?) -> ?;\n"));
+    assert!(definitions.contains("\nfn fail_requests(pods: ?, share: ?, status: int) -> Fault;\n"));
     assert!(definitions.contains("/// Makes [pods]") && definitions.contains("\nfn end(fault: ?) -> ?;\n"));
 
     folder.write("a.rhai", "cluster();");

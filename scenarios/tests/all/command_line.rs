@@ -314,7 +314,10 @@ fn exit_codes_tell_a_failed_expectation_from_an_error() {
     let folder = Folder::new("codes");
     folder.script("cluster();\nexpect(nodes().len() == 3, \"three nodes\");").ends(0).says("1 held, 0 failed");
     let failed = folder.script("cluster();\nexpect(nodes().len() == 4, \"four nodes\");\nmark(\"goes on\");").ends(1);
-    failed.says("✗ four nodes   script.rhai:2").says("── goes on ──").says("0 held, 1 failed");
+    failed
+        .says("✗ four nodes (nodes().len() == 4 is false: 3 == 4)   script.rhai:2")
+        .says("── goes on ──")
+        .says("0 held, 1 failed");
     let broken = folder.script("cluster();\nmark(\"before\");\nrun_fro(\"1s\");").ends(2);
     assert_eq!(broken.stdout, "", "a misspelt call is found before the script runs");
     let stopped = folder.script("cluster();\nexpect(false, \"x\");\nmark(\"before\");\nrun_for(3);").ends(2);
@@ -439,7 +442,7 @@ fn test_keeps_compares_and_shows_what_differs() {
 
     let kept = folder.read("lab.snapshot");
     folder.write("lab.rhai", &LAB.replace("== replicas", "== 99"));
-    folder.run("test . --update").ends(1).says("✗ 2 replicas are ready (not within 1m0s)").says("lab.rhai:5:3");
+    folder.run("test . --update").ends(1).says("✗ 2 replicas are ready (not within 1m0s: ").says("lab.rhai:5:3");
     assert_eq!(folder.read("lab.snapshot"), kept, "a run that fails is never kept");
 }
 

@@ -253,7 +253,7 @@ fn a_resumed_rollout_updates_its_replicas() {
     let script = r#"mark("update"); kubectl("set image deployment/web nginx=nginx:1.27");
         kubectl("rollout pause deployment/web"); run_for("10s");
         kubectl("rollout resume deployment/web"); run_for("10s"); chart();"#;
-    draws("resume", &format!("{WEB}{script}"), &["kubectl rollout resume deployment/web led to the new pod"]);
+    draws("resume", &format!("{WEB}{script}"), &["kubectl rollout resume: ", "2 of 2 pods ready at the end"]);
 }
 
 #[test]

@@ -21,7 +21,11 @@ const CORRECTIONS: [[&str; 3]; 16] = [
     ["x * 2", "(x ?? 0)", "(x ?? 0) * 2"],
     ["for item in x {}", "?? []", "for item in x ?? [] {}"],
     ["for key in pods()[0].labels {}", ".keys()", "for key in pods()[0].labels.keys() {}"],
-    ["let t = traffic(\"service/web\"); t.lost / t.sent", ".lost_share", "traffic(\"service/web\").lost_share"],
+    [
+        "let t = traffic(\"service/web\"); t.lost / t.sent",
+        ".lost_share",
+        "let t = traffic(\"service/web\"); run_for(\"2s\"); t.lost_share",
+    ],
     ["var a = 1", "let", "let a = 1"],
     ["print('web')", "\"web\"", "print(\"web\")"],
     ["if found = 1 {}", "==", "if found == 1 {}"],

@@ -41,7 +41,7 @@ fn a_failure_has_its_cause_and_commands_that_work() {
     let tested = folder.run("test tests").ends(1).says("✗ it starts").says("does-not-exist");
     let tested = tested.says("wavetank why deployment/till -n shop --run build");
     let commands = Vec::from_iter(tested.stdout.lines().filter_map(|line| line.trim().strip_prefix("wavetank ")));
-    assert_eq!(commands.len(), 2, "{}", tested.stdout);
+    assert_eq!(commands.len(), 3, "{}", tested.stdout);
     for command in commands {
         folder.run(command).ends(0);
     }

@@ -109,9 +109,8 @@ fn problem_of(error: &EvalAltResult, names: &Names) -> Problem {
         }
         E::ErrorFor(_) => Problem::new("`for` needs an array or a range, and this value is neither")
             .hint("for a map, loop over map.keys(); for a list that may be missing, write list ?? []"),
-        E::ErrorArithmetic(text, _) if text.starts_with("Division by zero") => {
-            Problem::new("division by zero").hint("for the share of lost requests, read traffic.lost_share")
-        }
+        E::ErrorArithmetic(text, _) if text.starts_with("Division by zero") => Problem::new("division by zero")
+            .hint("for the share of lost requests, let time pass and read traffic.lost_share"),
         E::ErrorAssignmentToConstant(name, _) => {
             Problem::new(format!("`{name}` is a constant, and cannot change")).hint("declare it with `let`")
         }

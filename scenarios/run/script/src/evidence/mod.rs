@@ -14,10 +14,17 @@ use std::sync::Arc;
 
 use import::SecretMask;
 use rhai::{Array, Dynamic, ImmutableString, Map};
+use serde_json::Value;
 
+use crate::convert::to_script;
 use crate::json_text;
 use crate::object::Object;
-use crate::reading::vacuous::Tag;
+
+/// The tag of a Rhai value, which has half the size of a pointer.
+#[cfg(target_pointer_width = "64")]
+pub(crate) type Tag = i32;
+#[cfg(not(target_pointer_width = "64"))]
+pub(crate) type Tag = i16;
 
 /// Between the tags that scripts may set themselves, and the tags of lists.
 const TAGS: std::ops::Range<Tag> = Tag::MAX / 4..Tag::MAX / 2;
@@ -142,20 +149,36 @@ fn show_value(value: &Dynamic, mask: &SecretMask, depth: usize) -> String {
     }
 }
 
-/// The first key at which two maps differ, if the maps are too large to be shown whole.
+/// The first field in which two maps differ, if the maps are too large to be shown whole.
 fn describe_difference(left: &Dynamic, right: &Dynamic, mask: &SecretMask) -> Option<String> {
     let maps = [left.read_lock::<Map>()?, right.read_lock::<Map>()?];
     if maps.iter().all(|map| map.len() <= MAX_ITEMS) {
         return None;
     }
-    for key in maps.iter().flat_map(|map| map.keys()) {
-        let values = maps.each_ref().map(|map| map.get(key).cloned().unwrap_or(Dynamic::UNIT));
-        if json_text::of(&values[0]) != json_text::of(&values[1]) {
-            let [left, right] = values.map(|value| show_value(&value, mask, 0));
-            return Some(format!("{key} is {left} on the left, and {right} on the right"));
-        }
+    let mut path = String::new();
+    let whole = [json_text::of(left), json_text::of(right)];
+    let mut parts = whole.each_ref();
+    while let Some((step, inner)) = find_differing_part(parts) {
+        path += &step;
+        parts = inner;
     }
-    None
+    let [left, right] = parts.map(|part| show_value(&to_script(part), mask, 0));
+    Some(format!("{} is {left} on the left, and {right} on the right", path.strip_prefix('.')?))
+}
+
+/// The step to the part, such as `.spec` or `[0]`, and its two values.
+fn find_differing_part([left, right]: [&Value; 2]) -> Option<(String, [&Value; 2])> {
+    match (left, right) {
+        (Value::Object(one), Value::Object(other)) => {
+            let key = one.keys().chain(other.keys()).find(|key| left[key] != right[key])?;
+            Some((format!(".{key}"), [&left[key], &right[key]]))
+        }
+        (Value::Array(one), Value::Array(other)) => {
+            let index = (0..one.len().max(other.len())).find(|index| left[index] != right[index])?;
+            Some((format!("[{index}]"), [&left[index], &right[index]]))
+        }
+        _ => None,
+    }
 }
 
 /// Hides values only between double quotes, because a Secret may well hold a word such as `false`.

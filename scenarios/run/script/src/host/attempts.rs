@@ -1,6 +1,6 @@
 //! The attempts of a wait whose condition runs commands. Only the last attempt is a result.
 //!
-//! Until an attempt has ended, nobody knows whether it is the last. So its lines and its verdicts on commands wait.
+//! Only the end of an attempt shows whether it is the last. So its lines and its verdicts on commands wait.
 
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::{Kind, Meaning};

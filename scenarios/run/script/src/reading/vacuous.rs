@@ -13,12 +13,7 @@ use rhai::{ASTNode, Dynamic, Expr, FnCallExpr, Position, Stmt, Token};
 use super::chains::{Spot, spot};
 use super::effects;
 use super::text::Text;
-
-/// The tag of a Rhai value, which has half the size of a pointer.
-#[cfg(target_pointer_width = "64")]
-pub(crate) type Tag = i32;
-#[cfg(not(target_pointer_width = "64"))]
-pub(crate) type Tag = i16;
+pub(crate) use crate::evidence::Tag;
 
 /// First tag of values that come from lists; scripts may set small ones themselves.
 const FIRST_TAG: Tag = Tag::MAX / 2;
