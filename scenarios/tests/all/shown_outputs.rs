@@ -88,7 +88,7 @@ fn ids_of_leaders_ages_of_services_and_quoted_colours_hold_with_another_seed() {
     let commands = "kubectl get lease kube-scheduler -n kube-system\n\
                     docker exec kind-worker systemctl status kubelet | grep Active\n\
                     test $(printf '\x1b[31mred' | wc -c) = 8";
-    folder.write("lab.md", &String::from_iter(commands.lines().map(|line| format!("```sh\n{line}\n```\n\n"))));
+    folder.write("lab.md", &format!("```sh\n{commands}\n```\n"));
     folder.run("run lab.md --update").ends(0);
     folder.write("lab.md", &folder.read("lab.md").replace("```sh\n", "```sh\nsleep 9\n"));
     folder.run("test lab.md --seed 2").ends(0);

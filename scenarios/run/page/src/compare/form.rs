@@ -76,6 +76,9 @@ impl Form {
 
     /// The value of this form with which a shown text begins.
     pub(super) fn read_value(self, shown: &str) -> Option<&str> {
+        if self == Form::Time && shown.contains('\t') {
+            return Some(&shown[..self.read_value(&shown.replace('\t', " "))?.len()]);
+        }
         Some(AT_START[self as usize].find(shown)?.as_str()).filter(|value| *value != "<none>")
     }
 

@@ -84,7 +84,8 @@ impl Generated {
 
     /// A printed line with marks around its generated values. Tabs separate the cells of a row.
     pub(super) fn mark(&self, line: &str) -> String {
-        let mut places = self.find_times(line);
+        // A line directly below a table is cut into cells too, perhaps within a time.
+        let mut places = self.find_times(&line.replace('\t', " "));
         places.extend(self.find_readings(line));
         places.extend(self.find_values(line));
         places.sort_by_key(|(place, _)| place.start);

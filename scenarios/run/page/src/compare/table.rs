@@ -268,8 +268,13 @@ impl Columns {
         if apart.len() == self.starts.len() || is_elision(line) {
             return Row { source, cells: apart };
         }
-        // Some cells are empty.
         let chars: Vec<char> = line.chars().collect();
+        let is_in_word = |at: usize| chars.get(at).is_some_and(|letter| !letter.is_whitespace());
+        if apart.len() == 1 && self.starts.iter().skip(1).any(|start| is_in_word(start - 1) && is_in_word(*start)) {
+            // This is no row, but the output of the next command.
+            return Row { source, cells: apart };
+        }
+        // Some cells are empty.
         let ends = self.starts.iter().skip(1).copied().chain([usize::MAX]);
         let cells = self.starts.iter().zip(ends).map(|(start, end)| {
             let end = end.min(chars.len());

@@ -138,7 +138,8 @@ fn show_value(value: &Dynamic, mask: &SecretMask, depth: usize) -> String {
         return format!("[{}]", join_items(items.iter().map(|item| show_value(item, mask, depth + 1)), depth));
     }
     if let Some(map) = value.read_lock::<Map>() {
-        let entries = map.iter().map(|(key, item)| format!("{key}: {}", show_value(item, mask, depth + 1)));
+        let entries =
+            map.iter().map(|(key, item)| format!("{}: {}", key.escape_debug(), show_value(item, mask, depth + 1)));
         return format!("#{{{}}}", join_items(entries, depth));
     }
     match value.as_int() {
@@ -171,7 +172,7 @@ fn find_differing_part([left, right]: [&Value; 2]) -> Option<(String, [&Value; 2
     match (left, right) {
         (Value::Object(one), Value::Object(other)) => {
             let key = one.keys().chain(other.keys()).find(|key| left[key] != right[key])?;
-            Some((format!(".{key}"), [&left[key], &right[key]]))
+            Some((format!(".{}", key.escape_debug()), [&left[key], &right[key]]))
         }
         (Value::Array(one), Value::Array(other)) => {
             let index = (0..one.len().max(other.len())).find(|index| left[index] != right[index])?;
