@@ -50,6 +50,8 @@ pub use differences::{Differences, Row};
 pub use error::NoStory;
 pub use log::Log;
 pub use mermaid::mermaid;
+#[doc(hidden)]
+pub use outcomes::headlines;
 pub(crate) use outcomes::list_differing_counts;
 pub use scope::Scope;
 #[doc(hidden)]

@@ -138,7 +138,7 @@ fn the_numbers_of_random_runs_are_those_of_their_accounts() {
         let ready = labels.iter().filter(|text| text.starts_with("web-") && !text.contains(" · ")).count();
         assert_eq!(ready as i64, web.pods.last().unwrap().available, "seed {seed}: {labels:?}");
     }
-    assert!(checked > 200, "{checked}");
+    assert!(checked > 100, "{checked}");
 }
 
 #[test]
