@@ -28,6 +28,8 @@ mod custom;
 mod disks;
 mod entrances;
 mod etcd_link;
+#[doc(hidden)]
+pub mod evidence;
 mod extensions;
 pub mod faults;
 mod hanging;

@@ -137,6 +137,7 @@ impl PodWorker {
         (program.over, program.hooked) = (true, false);
         self.disconnect(n, run, ctx);
         self.close(n, ending.code);
+        self.keep_last_line(n, ending.code, ctx);
         self.end_with_target(n, ctx);
         if self.stage < Stage::Terminating {
             let name = self.locate(n).1.name.clone();

@@ -117,7 +117,10 @@ impl PodWorker {
         }
         let begun = container.program.begun;
         let ok = match self.take_own_result(n, Own::PostStart) {
-            Some(result) => result.code == 0 && result.refused.is_none(),
+            Some(result) => {
+                self.keep_line_of_command(n, &result, ctx);
+                result.code == 0 && result.refused.is_none()
+            }
             None => self.post_start(n, begun).is_none_or(|hook| hook.ok),
         };
         self.end_post_start(n, hook_result(ok), ctx);

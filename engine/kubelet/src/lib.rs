@@ -44,6 +44,7 @@ mod image_names;
 mod image_reference;
 mod images;
 pub mod inside;
+pub mod last_lines;
 pub mod listening;
 mod load;
 mod local_storage;
@@ -190,6 +191,7 @@ pub struct Kubelet {
     /// Overrides that scripts set for pods that start later.
     standing: Vec<(Arc<StandingOverride>, RecordId)>,
     precedents: Arc<Precedents>,
+    last_lines: Vec<last_lines::LastLine>,
 }
 
 /// The purpose of a request.
@@ -249,6 +251,7 @@ pub(crate) struct Context<'a, 'b> {
     node_ip: std::net::Ipv4Addr,
     standing: &'a [(Arc<StandingOverride>, RecordId)],
     precedents: &'a Precedents,
+    last_lines: &'a mut Vec<last_lines::LastLine>,
     /// The used space on the node's disk without this pod's files. `None` if the disk is not monitored. [bytes]
     disk_of_others: Option<i64>,
 }
@@ -295,6 +298,7 @@ impl Kubelet {
             containers: 0,
             standing: Vec::new(),
             precedents: Arc::default(),
+            last_lines: Vec::new(),
             name,
         }
     }
@@ -605,6 +609,7 @@ impl Kubelet {
             containers: &mut self.containers,
             node_ip: setup.node_ip(self.index),
             standing: &self.standing,
+            last_lines: &mut self.last_lines,
         };
         let found = self.pods.change(uid, |worker| {
             let before = setup.metrics_server.is_some().then(|| worker.at_work());

@@ -13,6 +13,7 @@ use container::Protocol;
 use container::images::Service;
 use k8s_openapi::api::core::v1 as api;
 use kernel::Instant;
+use objects::Uid;
 use protocol::assumption::{AssumptionKind, AssumptionReport};
 use protocol::kubelet::ProbeKind;
 
@@ -23,7 +24,22 @@ use super::listening::LISTENS_AFTER;
 use super::precedents::Precedents;
 use super::program::{self, annotation_of};
 use super::state::{Inside, PodWorker};
-use super::{Context, probes};
+use super::{Context, Kubelet, probes};
+
+impl Kubelet {
+    /// The TCP ports on which other pods can reach a pod.
+    #[doc(hidden)]
+    pub fn list_open_ports(&self, pod: Uid, now: Instant) -> BTreeSet<u16> {
+        let mut open = BTreeSet::new();
+        let Some(worker) = self.pods.get(&pod) else { return open };
+        for (protocol, number) in (0..worker.containers().count()).flat_map(|n| worker.list_possible_ports(n)) {
+            if protocol == Protocol::Tcp && worker.port_state(Port::tcp(number), &self.precedents, now).is_open() {
+                open.insert(number);
+            }
+        }
+        open
+    }
+}
 
 impl PodWorker {
     /// A connection arrives at a port. What is assumed about it is reported.
@@ -148,19 +164,24 @@ impl PodWorker {
         Some(self.assumption(n, AssumptionKind::UnknownPort).subject(subject).detail(name))
     }
 
+    /// The ports that the n-th container has bound, that are described for its image, or that it declares.
+    fn list_possible_ports(&self, n: usize) -> Vec<(Protocol, u16)> {
+        let sockets = self.locate(n).1.program.inside.iter().flat_map(|inside| inside.container.bound_ports());
+        let described = self.described(n).into_iter().flat_map(|server| &server.ports);
+        let declared = self.spec_of(n).into_iter().flat_map(|spec| spec.ports.iter().flatten()).filter_map(|it| {
+            let protocol = [Protocol::Tcp, Protocol::Udp].into_iter().find(|own| own.is(it.protocol.as_deref()))?;
+            Some((protocol, u16::try_from(it.container_port).ok()?))
+        });
+        let sockets = sockets.map(|(protocol, address)| (protocol, address.port()));
+        sockets.chain(described.map(|port| (Protocol::Tcp, *port))).chain(declared).collect()
+    }
+
     /// The open ports that `netstat` shows. A program that is not simulated has those that are described or declared.
     pub(crate) fn list_ports(&self, ctx: &mut Context<'_, '_>) -> Vec<(Protocol, SocketAddrV4)> {
         let now = ctx.out.now();
         let mut candidates = BTreeSet::new();
         for (n, container) in self.containers().enumerate() {
-            let sockets = container.program.inside.iter().flat_map(|inside| inside.container.bound_ports());
-            let described = self.described(n).into_iter().flat_map(|server| &server.ports);
-            let declared = self.spec_of(n).into_iter().flat_map(|spec| spec.ports.iter().flatten()).filter_map(|it| {
-                let protocol = [Protocol::Tcp, Protocol::Udp].into_iter().find(|own| own.is(it.protocol.as_deref()))?;
-                Some((protocol, u16::try_from(it.container_port).ok()?))
-            });
-            let sockets = sockets.map(|(protocol, address)| (protocol, address.port()));
-            let own: Vec<_> = sockets.chain(described.map(|port| (Protocol::Tcp, *port))).chain(declared).collect();
+            let own = self.list_possible_ports(n);
 
             // Only a program whose ports are not known is assumed to have the port 0.
             let state = self.state_in_container(n, Port::tcp(0), ctx.precedents, now);

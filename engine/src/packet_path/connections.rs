@@ -125,7 +125,10 @@ impl PacketPath {
         let (protocol, host, port) = to;
         let (address, lookup) = self.look_up(place, id, host, cluster, out)?;
         let port = Port { protocol, number: port, local: address.is_loopback() };
+        out.denial = None;
         let found = self.peer(place, id, address, port, cluster, out);
+        let error = found.as_ref().err().map(|(_, error)| error);
+        self.failures.note_connection((place, id), (address, port), error, cluster, out);
 
         let is_unreachable = matches!(found, Err((_, NetError::Unreachable)));
         if is_unreachable || host.parse::<Ipv4Addr>().is_ok() {

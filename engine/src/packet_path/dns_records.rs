@@ -94,7 +94,11 @@ impl PacketPath {
             answers.push((name.to_owned(), data));
             records
         };
+        out.denial = None;
         let (took, records) = self.ask(from, (&question, FOREVER), &mut rng, find, cluster, out);
+        if record == "A" {
+            self.failures.note_lookup(place, name, records.as_deref(), cluster, out);
+        }
         if self.lookups.len() < MAX_LISTED {
             let unanswered = question.names.get(answers.len()).filter(|_| records == Err(NetError::NoServer)).cloned();
             let record_type = record.to_owned();

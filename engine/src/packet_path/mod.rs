@@ -13,7 +13,7 @@
 //! 5. `queues` in the pod.
 //!
 //! A kubelet's probes do not leave their node, which no policy closes. `addresses` has those for which nodes compete,
-//! and `checks` what goes on without packets.
+//! and `checks` what goes on without packets. `failures` remembers the requests that have failed, and why.
 
 mod addresses;
 mod affinity;
@@ -25,6 +25,7 @@ mod dns_caches;
 mod dns_lookups;
 mod dns_records;
 mod dns_servers;
+mod failures;
 mod flows;
 mod ingress;
 mod load_balancers;
@@ -48,6 +49,7 @@ pub(crate) use self::cluster::{Cluster, Health};
 pub(crate) use self::connections::Peer;
 use self::dns_lookups::{DnsService, Question};
 pub(crate) use self::dns_records::ListedLookup;
+pub use self::failures::{FailedRequests, RequestFailure, Requester};
 pub(crate) use self::out::{Action, Notice, Out};
 use self::pod_faults::End;
 pub(crate) use self::programs::DIAL_TIMEOUT;
@@ -109,6 +111,7 @@ pub(crate) struct PacketPath {
     affinity: affinity::Affinity,
     flows: flows::Flows,
     checks: checks::Checks,
+    failures: failures::Failures,
     /// The first lookups of programs in pods.
     pub lookups: Vec<ListedLookup>,
     /// The number of queries that were sent to the cluster's DNS server.
@@ -126,8 +129,8 @@ struct FromApi {
     has_dns_caches: bool,
     /// The nodes that are route reflectors.
     reflectors: Vec<u32>,
-    /// Whether policies let a sender reach a receiver.
-    verdicts: BTreeMap<(Sender, Receiver, Protocol), bool>,
+    /// Why policies keep a sender from a receiver; `None` if they do not.
+    verdicts: BTreeMap<(Sender, Receiver, Protocol), Option<Arc<policies::Denial>>>,
     /// The receivers for which the policies of a stream's unknown clients have been looked at.
     unknown_clients: BTreeSet<(u32, Receiver)>,
     /// The port of each stream's endpoints.

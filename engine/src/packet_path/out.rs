@@ -7,6 +7,7 @@ use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::sync::Arc;
 
+use super::policies::Denial;
 use container::{HttpRequest, Request};
 use kernel::Duration;
 use objects::Uid;
@@ -17,6 +18,8 @@ use protocol::inside::{Caller, InsideEvent, Place};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Out {
     actions: Vec<Action>,
+    /// Why policies have last dropped a packet. A step that reads it clears it before it sends its own packets.
+    pub(super) denial: Option<Arc<Denial>>,
 }
 
 /// One request of a handler.

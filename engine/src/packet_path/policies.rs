@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::apps::v1::DaemonSet;
 use k8s_openapi::api::core::v1::Container;
+use k8s_openapi::api::networking::v1::NetworkPolicy;
 
 use super::{Cluster, FirstPacket, Out, PacketPath, Receiver, Sender};
 use addons::network_policy::{Connection, Direction, End, Policies};
@@ -20,6 +21,27 @@ use protocol::pod_network::Plugin;
 
 /// The argument with which Amazon's plugin enforces policies.
 const ENABLED: &str = "--enable-network-policy=true";
+
+/// A packet that policies have dropped.
+#[derive(Clone, Debug)]
+pub(super) struct Denial {
+    pub packet: FirstPacket,
+    to: Destination,
+    /// The policies that isolate one end. They are all in the namespace of that end.
+    pub policies: Vec<Key>,
+    pub is_egress: bool,
+    /// The revision of etcd at that time.
+    revision: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Destination {
+    Pod(Receiver),
+    ApiServer,
+    /// A port of a node itself.
+    Node(u32, u16),
+    NameServer,
+}
 
 fn describe_end(object: Option<&Arc<Object>>, address: Option<Ipv4Addr>) -> End<'_> {
     End { address, ..object.and_then(|object| object.as_pod()).map_or(End::default(), End::of_pod) }
@@ -55,11 +77,14 @@ impl PacketPath {
 
         let key = (packet.sender, to, packet.protocol);
         if let Some(known) = self.api.verdicts.get(&key) {
-            return *known;
+            if known.is_some() {
+                out.denial.clone_from(known);
+            }
+            return known.is_none();
         }
 
         let allows = cluster.allows_to_pod(packet, to, out);
-        self.api.verdicts.insert(key, allows);
+        self.api.verdicts.insert(key, if allows { None } else { out.denial.clone() });
         allows
     }
 
@@ -82,7 +107,7 @@ impl PacketPath {
                 .is_none()
         };
         let port = if is_saved { [6443].into_iter().find(is_open).unwrap_or(443) } else { port };
-        cluster.allows(packet, (end, None, port), "the API server", out)
+        cluster.allows(packet, (end, Destination::ApiServer, port), "the API server", out)
     }
 
     /// Whether a packet to a port of a node itself passes the policies of its sender.
@@ -95,7 +120,7 @@ impl PacketPath {
         out: &mut Out,
     ) -> bool {
         let end = describe_end(None, Some(cluster.setup.node_ip(node)));
-        !self.api.has_policies || cluster.allows(packet, (end, None, port), "a node", out)
+        !self.api.has_policies || cluster.allows(packet, (end, Destination::Node(node, port), port), "a node", out)
     }
 
     /// Whether a lookup that goes to no pod of the DNS server passes the policies of its sender. A rule for the usual
@@ -107,7 +132,29 @@ impl PacketPath {
 
         let (namespace, labels, port) = cluster.describe_dns_server();
         let end = End { pod: Some((namespace, &labels)), has_any_address: true, ..End::default() };
-        cluster.allows(packet, (end, None, port), "the name server", out)
+        cluster.allows(packet, (end, Destination::NameServer, port), "the name server", out)
+    }
+
+    /// Whether the same policies would drop the packet now.
+    pub(super) fn is_still_denied(&self, denial: &Denial, cluster: &Cluster<'_>) -> bool {
+        let Denial { packet, to, .. } = *denial;
+        let lacks_client = matches!(packet.sender, Sender::Pod(node, pod) if cluster.pod_on(node, pod).is_none());
+        let lacks_server = matches!(to, Destination::Pod(to) if cluster.pod_on(to.node, to.pod).is_none());
+        if lacks_client || lacks_server {
+            // The labels of a deleted pod are unknown, so any change of the policies may have been the repair.
+            let policies = cluster.list_policies(&denial.policies[0].namespace);
+            return policies.iter().all(|policy| policy.meta().resource_version <= denial.revision)
+                && denial.policies.iter().all(|key| cluster.store.object(Kind::NetworkPolicy, key).is_some());
+        }
+
+        let out = &mut Out::default();
+        match to {
+            Destination::Pod(to) => cluster.allows_to_pod(packet, to, out),
+            Destination::ApiServer => self.policies_allow_api(packet, cluster, out),
+            Destination::Node(node, port) => self.policies_allow_node(packet, node, port, cluster, out),
+            Destination::NameServer => self.policies_allow_lookup(packet, cluster, out),
+        };
+        out.denial.as_ref().is_some_and(|now| now.policies == denial.policies && now.is_egress == denial.is_egress)
     }
 }
 
@@ -116,7 +163,7 @@ impl Cluster<'_> {
         let server = self.stored_pod(to.node, to.pod);
         let name = server.as_ref().map(|pod| object_name(Kind::Pod, &pod.key())).unwrap_or_default();
         let end = describe_end(server.as_ref(), Some(to.address));
-        self.allows(packet, (end, Some(to.node), to.port), &name, out)
+        self.allows(packet, (end, Destination::Pod(to), to.port), &name, out)
     }
 
     /// An unknown client passes the rules for egress. Reports a policy that would stop it, or its lookup, if it were a
@@ -140,9 +187,10 @@ impl Cluster<'_> {
         }
     }
 
-    /// `to`: the end with its node and port.
-    fn allows(&self, packet: FirstPacket, to: (End<'_>, Option<u32>, u16), name: &str, out: &mut Out) -> bool {
-        let (to, node, port) = to;
+    /// `to`: the end with its port. If the packet is dropped, `out` gets the reason.
+    fn allows(&self, packet: FirstPacket, to: (End<'_>, Destination, u16), name: &str, out: &mut Out) -> bool {
+        let (to, destination, port) = to;
+        let node = if let Destination::Pod(receiver) = destination { Some(receiver.node) } else { None };
         let (client, address) = match packet.sender {
             Sender::Pod(node, pod) => {
                 (self.stored_pod(node, pod), self.kubelets.get(node as usize).and_then(|it| it.address_of(pod)))
@@ -160,7 +208,7 @@ impl Cluster<'_> {
         }
 
         let connection = Connection { from, to, protocol: packet.protocol.name(), port };
-        let Some((policy, _)) = self.find_blocking_policy(&connection) else { return true };
+        let Some((policy, direction)) = self.find_blocking_policy(&connection) else { return true };
         let object = object_name(Kind::NetworkPolicy, &policy);
         let is_any_pod = packet.sender == Sender::Unknown;
         let from = End { has_any_address: address.is_none(), is_any_pod, ..from };
@@ -178,7 +226,26 @@ impl Cluster<'_> {
             }
         }
 
-        may_pass || !enforces
+        if may_pass || !enforces {
+            return true;
+        }
+        let is_egress = direction == Direction::Egress;
+        let policies = self.list_isolating(if is_egress { from } else { to }, direction);
+        let revision = self.store.revision();
+        out.denial = Some(Arc::new(Denial { packet, to: destination, policies, is_egress, revision }));
+        false
+    }
+
+    fn list_isolating(&self, end: End<'_>, direction: Direction) -> Vec<Key> {
+        let (namespace, labels) = end.pod.expect("policies isolate only pods");
+        let mut isolating = Vec::new();
+        for policy in self.list_policies(namespace) {
+            let spec = policy.as_resource::<NetworkPolicy>().and_then(|it| it.api.spec.as_ref());
+            if spec.is_some_and(|spec| direction.is_restricted_by(spec, labels)) {
+                isolating.push(policy.key());
+            }
+        }
+        isolating
     }
 
     /// Whether NetworkPolicies are enforced: as the settings say, or else by one of the cluster's network plugins.

@@ -5,6 +5,7 @@
 use std::net::Ipv4Addr;
 
 use super::connections::{Peer, Reached};
+use super::failures::find_denial;
 use super::flows::loopback;
 use super::ingress::is_looping;
 use super::{Action, Cluster, FirstPacket, Out, PacketPath, Sender};
@@ -102,6 +103,7 @@ impl PacketPath {
         }
 
         let address = cluster.setup.services.api_server();
+        self.failures.note_api_call(place, find_denial(place, false, out), cluster);
         let stderr = format!("Unable to connect to the server: dial tcp {address}:443: i/o timeout\n").into_bytes();
         Some(Reply::Program { stdout: Vec::new(), stderr, code: 1 })
     }

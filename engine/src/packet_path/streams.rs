@@ -106,7 +106,11 @@ impl Path for OpenPath<'_> {
     fn take(&self, attempt: &Attempt<'_>) -> Result<Delays, Stopped> {
         let (path, out) = &mut *self.borrowed.borrow_mut();
         let Some(mut stream) = path.streams.remove(&attempt.flow) else { return Ok(Delays::default()) };
+        out.denial = None;
         let result = path.carry_attempt(&mut stream, attempt, self.cluster, out);
+        if let Err(stopped) = &result {
+            path.failures.note_stopped_request(attempt, stopped.by, self.cluster, out);
+        }
         path.streams.insert(attempt.flow, stream);
         result
     }

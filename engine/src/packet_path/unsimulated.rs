@@ -14,20 +14,21 @@ impl Cluster<'_> {
     /// A program has asked for a host, by name or address. `found`: whether that has led to an address.
     pub(super) fn check_host(&self, place: &Place, host: &str, found: bool, out: &mut Out) {
         let Some(client) = self.pod_on(place.node, place.pod).filter(|_| host != "localhost") else { return };
-        let is_outside = match host.parse::<Ipv4Addr>() {
-            Ok(address) => !found && !address.is_private() && !address.is_loopback(),
-            Err(_) => {
-                let domain = host.trim_end_matches('.').rsplit_once('.').map(|(_, domain)| domain);
-                let is_own = |domain| OWN_DOMAINS.contains(&domain) || self.is_namespace(domain);
-                !found && domain.is_some_and(|domain| !is_own(domain))
-            }
-        };
-        if is_outside {
+        if !found && self.is_outside(host) {
             out.report(AssumptionKind::OutsideHost.about(name_of(&client)).subject(host));
         }
     }
 
-    fn is_namespace(&self, name: &str) -> bool {
+    /// Whether a name or an address that the cluster does not have may exist outside of it.
+    pub(super) fn is_outside(&self, host: &str) -> bool {
+        if let Ok(address) = host.parse::<Ipv4Addr>() {
+            return !address.is_private() && !address.is_loopback();
+        }
+        let domain = host.trim_end_matches('.').rsplit_once('.').map(|(_, domain)| domain);
+        domain.is_some_and(|domain| !OWN_DOMAINS.contains(&domain) && !self.is_namespace(domain))
+    }
+
+    pub(super) fn is_namespace(&self, name: &str) -> bool {
         self.store.object(Kind::Namespace, &Key::new("", name)).is_some()
     }
 

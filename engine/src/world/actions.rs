@@ -9,7 +9,7 @@ use protocol::process::{Ending, Process};
 use protocol::trace::note::PodStep;
 use protocol::trace::{Note, What};
 
-use super::World;
+use super::{World, evidence};
 
 /// Key of the links' random streams.
 const LINK_STREAM: u64 = kernel::hash_bytes(b"link");
@@ -59,6 +59,7 @@ impl World {
                 Action::Timer { at, event: Event::Registry(request), cause } => {
                     let incarnation = self.processes.incarnation(Endpoint::Kubelet(request.node));
                     let (takes, event) = self.registries.serve(&request, at);
+                    evidence::note_pull(self, &request, &event, at + takes);
                     self.push(at + takes, from, Queued { event, cause, incarnation });
                 }
                 Action::Timer { event: Event::Shortcut(report), .. } => self.report_assumption(*report),

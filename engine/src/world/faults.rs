@@ -41,6 +41,7 @@ pub(super) struct Faults {
     pub clocks: BTreeMap<Process, i64>,
     /// Clients whose watches are delayed or break.
     pub watches: super::watches::Watches,
+    pub failed_pulls: Vec<super::evidence::FailedPull>,
 }
 
 /// An entry of the log of faults: those with a handle and a name.
@@ -68,6 +69,12 @@ impl Faults {
     /// The record with which an active fault began. A fault without a name has none.
     pub(super) fn record_of(&self, id: FaultId) -> Option<RecordId> {
         self.book.get(&self.active.get(id)?.name).copied()
+    }
+
+    /// The name of the oldest active fault of a target that has a matching part.
+    pub(super) fn find_name_with(&self, target: &Target, which: impl Fn(&Fault) -> bool) -> Option<&Arc<str>> {
+        let mut faults = self.active.ids_of(target).filter_map(|id| self.active.get(id));
+        faults.find(|fault| !fault.name.is_empty() && fault.parts.iter().any(&which)).map(|fault| &fault.name)
     }
 
     /// The record of the oldest active fault of a target.

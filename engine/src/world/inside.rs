@@ -180,6 +180,9 @@ impl World {
                 self.pod_answers_post((server, number), reply, out.cause());
             }
             InsideEvent::Answer(Caller::Program(place, id), reply) => {
+                if self.packets.path().awaits_reply(&place, id) {
+                    self.run_packet_handler(|path, cluster, _| path.note_reply(&place, id, &reply, cluster));
+                }
                 if let Some(kubelet) = self.kubelets.get_mut(place.node as usize) {
                     kubelet.answer_program(&place, id, reply, self.own_setups.of(kubelet.process(), &self.setup), out);
                 }

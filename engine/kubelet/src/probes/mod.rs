@@ -376,6 +376,7 @@ impl PodWorker {
         let now = ctx.out.now();
         let own = Own::Probe(which);
         if let Some(result) = self.take_own_result(n, own) {
+            self.keep_line_of_command(n, &result, ctx);
             return Some(own_commands::outcome(&result));
         }
         if self.is_under_way(n, which) {

@@ -163,6 +163,11 @@ impl World {
         }
         if let Event::ApiServer(_, ApiServerEvent::Request(request)) = &queued.event {
             queued.cause = self.record_late(request.agent, (request.kind, request.key.clone()), queued.cause, obstacle);
+        } else if let Event::Kubelet(node, KubeletEvent::Pod(pod, ..) | KubeletEvent::PullEnded(pod, ..)) = queued.event
+            && keep_record(queued.cause).is_some()
+            && let Some(pod) = self.kubelets[node as usize].pod(pod.into())
+        {
+            queued.cause = self.record_late(Agent::Kubelet(node), (Kind::Pod, pod.key()), queued.cause, obstacle);
         } else if let Some((watcher, events)) = find_watch_events(&mut queued.event) {
             for event in events.iter_mut().filter(|event| keep_record(event.cause).is_some()) {
                 self.record_late_event(watcher, event, obstacle);

@@ -31,7 +31,7 @@ use protocol::client::Agent;
 use protocol::event::{Event, Queued};
 use protocol::metrics::MetricsEvent;
 use protocol::process::{Ending, Process};
-use protocol::trace::note::TrafficStep;
+use protocol::trace::note::{PodStep, TrafficStep};
 use protocol::trace::{Note, Origin, What};
 
 /// The records that may explain later ones.
@@ -42,6 +42,8 @@ pub(super) struct Causes {
     ends: BTreeMap<Process, RecordId>,
     /// What has last changed the demand on a workload, by the name of its kind.
     demands: BTreeMap<(String, Key), RecordId>,
+    /// The fault that will make the running pull of a pod fail.
+    pub pulls: BTreeMap<Key, RecordId>,
     /// The end of a reconcile within the present event, which has freed a worker of this controller.
     freed_worker: Option<(Agent, RecordId)>,
     /// Whether the present event is the end of a wait of the node controller.
@@ -198,6 +200,9 @@ impl World {
                 Explanation::held_up_by(self.find_obstacle_to_storage(server))
             }
             (What::Wait(wait), by, Some((_, key))) => self.explain_silence(wait.awaited, by, key),
+            (What::Pod { step: PodStep::PullFailed, .. }, _, Some((_, pod))) => {
+                Explanation::held_up_by(self.causes.pulls.get(pod).copied())
+            }
             (What::Reconcile, _, Some(object)) => self.explain_reconcile(note, object, named),
             (What::Scaling(_), _, Some((_, key))) => Explanation::held_up_by(self.find_cause_of_demand(key)),
             (What::Traffic(passing), Agent::Traffic(number), _) if passing.step == TrafficStep::Loses => {
@@ -229,6 +234,9 @@ impl World {
             }
             (What::Etcd(step), Agent::Etcd(member), _) => self.remember_election(id, member, *step),
             (What::Reply { .. }, _, Some((Kind::Lease, key))) => self.remember_lease_reply(key, &note.what),
+            (What::Pod { step: PodStep::PullStarted | PodStep::PullFailed, .. }, _, Some((_, pod))) => {
+                self.causes.pulls.remove(pod);
+            }
             (What::Leading, by, _) => drop(self.causes.leases.leaderships.insert(by, id)),
             (What::Reconciled { .. }, by, _) => self.causes.freed_worker = Some((by, id)),
             _ => {}
