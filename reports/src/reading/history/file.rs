@@ -21,6 +21,8 @@ pub struct Header {
     pub run: Value,
     versions: usize,
     missing_from: BTreeMap<String, u64>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_all_classes: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -50,7 +52,9 @@ impl History {
     /// Writes the lines. `run` is kept in the header.
     pub fn write_lines(&self, run: Value, out: &mut dyn Write) -> io::Result<()> {
         let versions = self.objects().map(|versions| versions.writes.len()).sum();
-        let header = Header { wavetank_objects: VERSION, run, versions, missing_from: self.ends.clone() };
+        let missing_from = self.ends.clone();
+        let has_all_classes = self.has_all_classes();
+        let header = Header { wavetank_objects: VERSION, run, versions, missing_from, has_all_classes };
         writeln!(out, "{}", serde_json::to_string(&header)?)?;
 
         for versions in self.objects() {
@@ -76,7 +80,8 @@ impl History {
         }
         let header: Header = serde_json::from_value(first).map_err(|error| HistoryError::Syntax(1, error))?;
 
-        let mut history = History { ends: header.missing_from.clone(), ..History::default() };
+        let ends = header.missing_from.clone();
+        let mut history = History { ends, may_lack_classes: !header.has_all_classes, ..History::default() };
         let mut found = 0;
         for (number, line) in (2..).zip(lines) {
             let line = serde_json::from_str(line).map_err(|error| HistoryError::Syntax(number, error))?;

@@ -45,6 +45,8 @@ pub struct History {
     used: BTreeMap<Kind, Used>,
     /// For each kind that has reached a limit, the instant from which its versions are missing. [ns]
     ends: BTreeMap<String, u64>,
+    /// Whether it comes from a file that may lack the StorageClasses with which its run began.
+    may_lack_classes: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -148,6 +150,20 @@ impl History {
 
     pub(crate) fn find(&self, kind: &str, key: &Key) -> Option<&Versions> {
         self.objects.values().find(|versions| versions.key == *key && versions.kind == kind).filter(|it| it.is_kept())
+    }
+
+    /// Whether a StorageClass that is not here did not exist. The oldest files have only those that a script wrote.
+    pub(crate) fn has_all_classes(&self) -> bool {
+        !self.may_lack_classes || self.objects().any(|it| it.kind == "StorageClass" && it.is_older)
+    }
+
+    /// Whether the history would have an object at an instant if the object existed. [ns]
+    pub(crate) fn is_recorded(&self, object: references::ObjectId<'_>, at: u64) -> bool {
+        let is_kept = match object.kind {
+            "StorageClass" => self.has_all_classes(),
+            kind => !may_be_built_in(kind, object.namespace, object.name),
+        };
+        is_kept && self.end_of(object.kind) > at
     }
 
     /// The instant from which the versions of a kind are missing. [ns]

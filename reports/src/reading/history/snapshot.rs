@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use references::{Edge, Gap, Graph, Manifest, ObjectName, Relation};
+use references::{Edge, Gap, Graph, Manifest, ObjectId, ObjectName, Relation};
 use serde_json::Value;
 
-use super::{History, Versions, may_be_built_in};
+use super::{History, Versions};
 
 /// Longer chains of owners are cut, also so that a circle of them ends.
 const MAX_OWNERS: usize = 6;
@@ -19,8 +19,6 @@ pub(crate) struct Snapshot<'a> {
     pub versions: BTreeMap<ObjectName, &'a Versions>,
     pub edges: BTreeSet<Edge>,
     owners: BTreeMap<ObjectName, ObjectName>,
-    /// Runs of earlier versions have not kept the StorageClasses with which they began.
-    has_all_classes: bool,
 }
 
 pub(crate) fn is_pod(manifest: Manifest<'_>) -> bool {
@@ -42,21 +40,37 @@ impl<'a> Snapshot<'a> {
         let versions = BTreeMap::from_iter(history.objects().map(|it| (it.to_name(), it)));
         let objects = BTreeMap::from_iter(versions.iter().filter_map(|(id, it)| Some((id.clone(), it.at(at)?))));
         let edges = Graph::of(objects.values().map(Manifest)).list_edges(is_pod);
-        let has_all_classes = history.objects().any(|it| it.kind == "StorageClass" && it.is_older);
 
-        let mut snapshot = Snapshot {
-            history,
-            at,
-            objects,
-            versions,
-            edges: BTreeSet::new(),
-            owners: BTreeMap::new(),
-            has_all_classes,
-        };
+        let mut snapshot = Snapshot { history, at, objects, versions, edges: BTreeSet::new(), owners: BTreeMap::new() };
         for edge in edges {
             snapshot.add_edge(edge);
         }
+        snapshot.edges.extend(snapshot.list_storage_edges());
         snapshot
+    }
+
+    /// The edges that exist only in a running cluster: from a pod to the claim of its ephemeral volume, and from a
+    /// volume without a claim to its class. For a bound volume, the claim already has an edge to that class.
+    fn list_storage_edges(&self) -> Vec<Edge> {
+        let classes = self.edges.iter().map(|edge| &edge.to).chain(self.objects.keys());
+        let classes = BTreeSet::from_iter(classes.filter(|it| it.kind == "StorageClass").map(|it| it.name.as_str()));
+
+        let mut edges = Vec::new();
+        for (id, object) in &self.objects {
+            let object = Manifest(object);
+            if id.kind == "Pod" {
+                for volume in object.get("spec.volumes").items().filter(|it| it.get("ephemeral").is_set()) {
+                    let name = format!("{}-{}", id.name, volume.get("name").text());
+                    let claim = ObjectId { kind: "PersistentVolumeClaim", namespace: &id.namespace, name: &name };
+                    edges.push(Edge::new(id.as_id(), Relation::Mounts, claim));
+                }
+            } else if id.kind == "PersistentVolume" && object.get("status.phase").text() != "Bound" {
+                let name = object.get("spec.storageClassName").text();
+                let class = ObjectId { kind: "StorageClass", namespace: "", name };
+                edges.extend(classes.contains(name).then(|| Edge::new(id.as_id(), Relation::Uses, class)));
+            }
+        }
+        edges
     }
 
     /// An edge is broken only if the history would have its target.
@@ -86,17 +100,30 @@ impl<'a> Snapshot<'a> {
         self.edges.insert(edge);
     }
 
+    /// Whether a Pending pod or claim cannot go on: no node takes the pod, or something that either needs is missing.
+    pub fn is_blocked(&self, id: &ObjectName) -> bool {
+        let Some(object) = self.objects.get(id).map(Manifest) else { return false };
+        if object.get("status.phase").text() != "Pending" {
+            return false;
+        }
+
+        // A pod's other references, such as its PriorityClass, do not keep it from starting.
+        let is_needed = |edge: &Edge| id.kind != "Pod" || matches!(edge.relation, Relation::Mounts | Relation::Reads);
+        let least = Edge::new(id.as_id(), Relation::Routes, ObjectId { kind: "", namespace: "", name: "" });
+        let mut own = self.edges.range(least..).take_while(|edge| edge.from == *id);
+        let reasons = object.get("status").find_all("conditions.reason");
+        reasons.iter().any(|reason| reason.text() == "Unschedulable")
+            || own.any(|edge| edge.gap.is_some() && is_needed(edge))
+    }
+
     pub fn is_past_limit(&self, kind: &str) -> bool {
         self.history.end_of(kind) <= self.at
     }
 
     /// Whether the history tells if the object exists.
     pub fn is_recorded(&self, object: &ObjectName) -> bool {
-        let is_kept = match object.kind.as_str() {
-            "StorageClass" => self.has_all_classes,
-            kind => !may_be_built_in(kind, &object.namespace, &object.name),
-        };
-        !self.is_past_limit(&object.kind) && (is_kept || self.versions.contains_key(object))
+        let is_written = self.versions.contains_key(object) && !self.is_past_limit(&object.kind);
+        is_written || self.history.is_recorded(object.as_id(), self.at)
     }
 
     /// The object, and then the workloads that own it: a pod, its ReplicaSet, its Deployment.
@@ -134,8 +161,11 @@ impl<'a> Snapshot<'a> {
             Relation::Binds | Relation::Grants => !self.is_default_binding(&edge.from),
             Relation::Owns => with_pods.contains(&edge.from) && with_pods.contains(&edge.to),
             Relation::RunsAs if edge.to.name == "default" && !bound.contains(&edge.to) => false,
-            _ if edge.from.kind == "Pod" || !self.has_pods(&edge.from) => true,
-            _ if *self.find_workload(&edge.from) != edge.from || edge.to.kind == "StorageClass" => false,
+            _ if !self.has_pods(&edge.from) && edge.from.kind != "Pod" => true,
+            // The claim that was made from the template has the same edge.
+            _ if edge.to.kind == "StorageClass" => false,
+            _ if edge.from.kind == "Pod" => true,
+            _ if *self.find_workload(&edge.from) != edge.from => false,
             _ => !of_pods.contains(&(&edge.from, &edge.to, &edge.gap)),
         };
         self.edges.iter().filter(is_wanted).collect()

@@ -222,9 +222,13 @@ impl Survey<'_> {
 
         // The kubelet pulls the image again and again while a reference keeps the container from starting.
         let reasons = Manifest(object).get("status").find_all("containerStatuses.state.waiting.reason");
-        let is_blocked = tone != Tone::Terminating && reasons.iter().any(|reason| reason.text() == CONFIG_ERROR);
-        let tone = if is_blocked { Tone::Broken } else { tone };
-        let mut parts = vec![if is_blocked { CONFIG_ERROR.to_owned() } else { state }];
+        let (tone, state) = match tone {
+            Tone::Terminating => (tone, state),
+            _ if reasons.iter().any(|reason| reason.text() == CONFIG_ERROR) => (Tone::Broken, CONFIG_ERROR.to_owned()),
+            _ if !self.is_of_owners && snapshot.is_blocked(id) => (Tone::Broken, format!("{state}, blocked")),
+            _ => (tone, state),
+        };
+        let mut parts = vec![state];
         if has_labels && id.kind == "Pod" {
             parts.push(words::summarize_labels(Manifest(object)));
         } else if !self.is_of_owners {
@@ -274,7 +278,11 @@ impl Survey<'_> {
         let present = Vec::from_iter(edges.iter().copied().filter(|edge| last.edges.contains(edge) && acts(edge)));
         let drawn = present.iter().filter(|edge| shown.contains(&edge.from) && shown.contains(&edge.to));
         let Some(lead) = drawn.min_by_key(|it| {
-            (it.gap.is_none(), !first.contains(&it.from), !first.contains(&it.from) && !first.contains(&it.to))
+            let is_aside = !first.contains(&it.from);
+            // A broken claim that no pod uses holds nothing up.
+            let is_harmless =
+                it.gap.is_some() && it.from.kind == "PersistentVolumeClaim" && self.is_unused(&it.from, last);
+            (it.gap.is_none(), is_aside, is_aside && !first.contains(&it.to), is_harmless)
         }) else {
             return "Objects and what they refer to".to_owned();
         };
