@@ -1,0 +1,119 @@
+//! What explains a trouble, and appears in no object and no Event. The values of Secrets are hidden in every text.
+
+use references::ObjectName;
+use serde::{Deserialize, Serialize};
+
+use crate::Nanos;
+
+/// Its lists have limits, and older runs have none of them. So what they lack is unknown.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Evidence {
+    pub last_lines: Vec<LastLine>,
+    pub failed_requests: Vec<FailedRequest>,
+    pub closed_ports: Vec<ClosedPort>,
+    pub failed_pulls: Vec<FailedPull>,
+    /// One entry for each time that etcd became full.
+    pub largest_kinds: Vec<LargestKind>,
+}
+
+/// The last line with text that a program has printed. A line that repeats is listed only once.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LastLine {
+    /// When the line was first the last one.
+    pub at: Nanos,
+    pub pod: ObjectName,
+    pub container: String,
+    pub printer: Printer,
+    pub text: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Printer {
+    /// A container that has failed or is restarted, or an init container that still runs at the end.
+    Container,
+    /// The command of a failed `exec` probe or `postStart` hook.
+    Command,
+}
+
+/// Requests in a row from one client to one address, which have all failed in the same way.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedRequest {
+    pub first: Nanos,
+    pub last: Nanos,
+    /// When a request to the address had another result, or the policies allowed it; `None` if that never happened.
+    pub until: Option<Nanos>,
+    pub client: Client,
+    /// As the client has named it: `stock:80`.
+    pub address: String,
+    /// The Service or pod at the address. For an unknown name such as `db` or `db.shop.svc`, the Service of that name.
+    pub target: Option<ObjectName>,
+    pub failure: RequestFailure,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Client {
+    /// A program in a container, or the command of its probe.
+    Program { pod: ObjectName, container: String },
+    /// A stream of `traffic`, by its name.
+    Traffic(String),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RequestFailure {
+    /// DNS has answered that the name does not exist.
+    UnknownName,
+    /// The Service does not have this port.
+    UnknownPort(u16),
+    /// These NetworkPolicies isolate the client or the server, and none of them allows the packets.
+    Dropped { policies: Vec<ObjectName>, is_egress: bool, is_lookup: bool },
+    /// The API server has refused the request with this message.
+    Refused(String),
+    /// Any other failure, in words for readers: `connection refused`, `status 503`.
+    Other(String),
+}
+
+/// At the end of the run, ready pods of a Service do not listen on one of its `targetPort`s.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClosedPort {
+    pub service: ObjectName,
+    /// The position in `spec.ports`.
+    pub index: usize,
+    /// The number to which the `targetPort` resolves.
+    pub port: u16,
+    /// The first of these pods, and the ports on which other pods can reach it.
+    pub pod: ObjectName,
+    pub open: Vec<u16>,
+    /// Whether wavetank does not know the pod's program, and has assumed its ports.
+    pub is_assumed: bool,
+}
+
+/// A fault of the script has made pulls of an image fail.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedPull {
+    /// The first of these pulls.
+    pub at: Nanos,
+    /// As the pod names it.
+    pub image: String,
+    /// The label of the fault.
+    pub fault: String,
+}
+
+/// The kind of object that has the largest share of etcd's database, with old revisions.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LargestKind {
+    pub at: Nanos,
+    /// `configmaps`; for keys that are not Kubernetes' own, their first part.
+    pub kind: String,
+    /// [percent]
+    pub share: u8,
+}
+
+impl Evidence {
+    pub fn is_empty(&self) -> bool {
+        *self == Evidence::default()
+    }
+}
