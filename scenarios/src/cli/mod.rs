@@ -114,7 +114,7 @@ enum Command {
     /// Older spelling of `wavetank why POD --scheduling`
     #[command(hide = true)]
     Explain(explain::ExplainArgs),
-    /// Show why an object reached a state, or why a pod is pending or on its node
+    /// Show what an object waits for, why it reached a state, or why a pod is on its node
     Why(why::WhyArgs),
     /// Show where two finished runs diverge, and why
     Diff(diff::DiffArgs),

@@ -308,7 +308,8 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
         print_json(&summary_json(run, took, &happened, &written.files));
     } else {
         let (files, elsewhere) = written.files.split_at(in_folder);
-        print(&summary(run, took, &happened, files, elsewhere));
+        let question = drawings.suggest_question(run);
+        print(&summary(run, took, &happened, question.as_deref(), files, elsewhere));
     }
     let code = args.common.strict.judge_run(run);
     match terminal::report(&written) {

@@ -10,6 +10,8 @@ use serde_json::{Value, json};
 use simulation::duration;
 use simulation::number::with_commas;
 
+use super::shell_words::word;
+
 /// Most failed expectations and lines of a page that are listed.
 const LISTED: usize = 10;
 /// The files that give an overview of a run, the best first.
@@ -19,11 +21,13 @@ const OVERVIEWS: [&str; 6] =
 /// Heading and text. The heading is empty if it is the same as in the line before.
 type Entry = (&'static str, String);
 
-/// The summary of a run. `files` are those of its output folder, and `elsewhere` the others that it has written.
+/// The summary of a run. `question` has the arguments for `why`. `files` are those of its output folder, and
+/// `elsewhere` the others that it has written.
 pub(super) fn summary(
     run: &Run,
     took: Duration,
     happened: &[String],
+    question: Option<&[String]>,
     files: &[PathBuf],
     elsewhere: &[PathBuf],
 ) -> String {
@@ -41,11 +45,19 @@ pub(super) fn summary(
         lines.push(("", String::new()));
     }
     lines.extend(listed("what happened", happened.iter().cloned()));
+    lines.extend(question.and_then(|question| write_why(question, files)).map(|command| ("ask", command)));
     let others = elsewhere.iter().map(|path| path.display().to_string());
     lines.extend(listed("written", name_folder(files).into_iter().chain(others)));
     lines.extend(choose_overview(files).map(|path| ("open", path.display().to_string())));
     let text = lines.iter().map(|(name, value)| format!("{name:<14}{value}").trim_end().to_owned() + "\n");
     format!("\n{}", text.collect::<String>())
+}
+
+/// `None` if the run has written no trace, which `why` needs.
+fn write_why(question: &[String], files: &[PathBuf]) -> Option<String> {
+    let folder = files.iter().find(|file| file.ends_with(artifacts::TRACE))?.parent()?;
+    let arguments = Vec::from_iter(question.iter().map(|argument| word(argument)));
+    Some(format!("wavetank why {} --run {}", arguments.join(" "), word(&folder.display().to_string())))
 }
 
 fn name_folder(files: &[PathBuf]) -> Option<String> {

@@ -1,5 +1,6 @@
-//! `wavetank why KIND/NAME [STATE]`: when and why an object reached a state, from the trace of a run.
+//! `wavetank why KIND/NAME [STATE]`: what an object waits for, and when and why it reached a state.
 
+use std::fmt::Display;
 use std::path::PathBuf;
 
 use artifacts::stored::Stored;
@@ -8,21 +9,26 @@ use clap::{Args, ValueEnum};
 use diagnostics::Hint;
 use figures::chart_request::Source;
 use simulation::target::{Target, select_for_story};
-use wavetank_reports::story::{self, Log, NoStory, Question, State, Story};
+use wavetank_engine::kernel::Duration;
+use wavetank_reports::drawing::{ChartData, Observer};
+use wavetank_reports::story::{self, Log, NoStory, Question, Story};
+use wavetank_reports::{canvas, object_graph};
 
 use super::error::{CommandError, CommandResult};
 use super::explain::{ExplainArgs, explain};
 use super::figure::{is_bitmap, is_picture};
-use super::shell_words::word;
 use super::which_run::WhichRun;
 use super::{FINE, print, write_stderr};
 
 /// The arguments of `wavetank why`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-wavetank reads the trace that `wavetank run` wrote, and follows the causes backwards from the state to the command or \
-fault that started them. The column SHARE shows each step's share of the total time. Without STATE, wavetank explains \
-the object's latest state. For a Deployment, StatefulSet or DaemonSet, that is the latest rollout of all its pods.
+If the object is not as it should be at the end of the run, the answer begins with what it waits for: a chain of \
+objects that ends at a missing object, a field or a fault.
+
+wavetank then follows the causes in the trace backwards, from the state to the command or fault that started them. The \
+column SHARE shows each step's share of the total time. Without STATE, wavetank explains the object's latest state. For \
+a Deployment, StatefulSet or DaemonSet, that is the latest rollout of all its pods.
 
 For a component such as etcd, kube-scheduler-1 or kubelet/worker-1, wavetank explains its last outage. For \
 traffic/NAME, wavetank explains each burst of lost requests.
@@ -32,6 +38,8 @@ which filters rejected which nodes and why, the scores of the remaining nodes, a
 cluster of more than 100 nodes, the report names the 20 best nodes and 20 nodes for each reason, and counts the rest.
 
 Examples:
+  wavetank why service/web                  what is wrong with it?
+  wavetank why deployment/web -o chain.svg  draw what it waits for
   wavetank why pod/web-0 Ready              what happened until the pod was ready?
   wavetank why pod/web-0 --scheduling       why is the pod on its node, or why is it pending?
   wavetank why deployment/web --run shop    what happened in the latest rollout?
@@ -45,13 +53,15 @@ Examples:
 
 States:
   pods        Created, Unschedulable, Scheduled, Running, Ready, NotReady, Failing,
-              Restarted, Succeeded, Failed, Terminating, Deleted
+              Restarted, Evicted, Succeeded, Failed, Terminating, Deleted
   nodes       Created, Ready, NotReady, Unknown, Cordoned, Uncordoned, Deleted
   workloads   Created, Changed, RolledOut, Deleted; for any of their pods:
-              Unschedulable, NotReady, Failing, Restarted
+              Unschedulable, NotReady, Failing, Restarted, Evicted, Failed
   any object  Created, Changed, Deleted, and every condition and phase that the script
               function `wait` accepts, such as Complete, Ready=False or Bound
-  components  Down, NoLeader, Full, Disturbed, Started, Leading")]
+  components  Down, NoLeader, Full, Disturbed, Started, Leading
+  troubles    every word that the summary of the run prints for one, such as
+              \"short of ready pods\" (or Short), or CrashLoopBackOff")]
 pub(super) struct WhyArgs {
     /// An object such as pod/web-0 or shop:deployment/web, a component such as etcd, or traffic/NAME
     #[arg(value_name = "KIND/NAME")]
@@ -85,11 +95,12 @@ pub(super) struct WhyArgs {
     /// Older spelling of --run
     #[arg(long = "out", value_name = "RUN", hide = true, conflicts_with = "run")]
     older_run: Option<PathBuf>,
-    /// Write the answer to this file; a .svg or .png file gets a waterfall chart. With --scheduling, draw a heatmap of
-    /// the nodes into this .svg or .png file; -o may then be repeated
+    /// Write the answer to this file; a .svg or .png file gets a diagram of what the object waits for, or else a
+    /// waterfall chart. With --scheduling, draw a heatmap of the nodes into this .svg or .png file; -o may then be
+    /// repeated
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     files: Vec<PathBuf>,
-    /// Use dark colours for the waterfall chart or the heatmap
+    /// Use dark colours for the picture
     #[arg(long)]
     dark: bool,
 }
@@ -148,24 +159,9 @@ fn to_explain(args: &WhyArgs) -> Result<ExplainArgs, CommandError> {
 
 fn answer(args: &WhyArgs) -> Result<String, CommandError> {
     let run = args.run.open(args.older_run.as_deref())?;
-    // Most answers need only the trace.
-    let history = run.object_history().unwrap_or_else(|problem| {
-        write_stderr(&format!("warning: {problem}"));
-        None
-    });
-    let log = log_of(&run)?.with_history(history.as_deref());
+    let (log, chart_data) = read_run(&run)?;
+    let log = log.with_run(&chart_data);
     let story = find_story(&log, args)?;
-
-    // The steps of a pending pod end with its creation.
-    if let Some(pod) = story.object.strip_prefix("Pod ")
-        && story.state == "Pending"
-    {
-        let pod = format!("{}:pod/{pod}", story.namespace);
-        write_stderr(&format!("note: `wavetank why {} --scheduling` shows why a pod has no node", word(&pod)));
-    }
-    if args.state.is_none() && story.object.starts_with("Pod ") && story.state == State::Created.as_str() {
-        write_stderr("note: the pod has no node; add --scheduling to see why");
-    }
 
     let bytes = shaped(&story, &run, args)?;
     match args.files.first() {
@@ -181,6 +177,25 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
             }
         }
     }
+}
+
+/// Reads the trace once. Most answers need nothing else, so another file that is damaged is no error.
+fn read_run(run: &Stored) -> Result<(Log<'_>, ChartData), CommandError> {
+    let end = run.zero() + Duration::from_nanos(Source::end(run).unwrap_or(0));
+    let mut observer = Observer::new(run.setup(), run.zero(), end, run.present());
+    let mut log = Log::new(run.setup(), run.zero()).with_faults(run.known_faults());
+    run.each_record(|record| {
+        observer.take(record);
+        log.take(record);
+    })?;
+
+    let warn = |problem: &dyn Display| write_stderr(&format!("warning: {problem}"));
+    let chart_data = match run.account().inspect_err(|problem| warn(problem)) {
+        Ok(account) => ChartData::with_account(observer, account, Vec::new()),
+        Err(_) => ChartData::new(observer, Vec::new(), &[]),
+    };
+    let history = run.object_history().inspect_err(|problem| warn(problem)).ok().flatten();
+    Ok((log, chart_data.with_history(history)))
 }
 
 fn find_story(log: &Log<'_>, args: &WhyArgs) -> Result<Story, CommandError> {
@@ -212,18 +227,22 @@ fn shaped(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, Comman
         Shape::Text => Ok(story::text(story).into_bytes()),
         Shape::Mermaid => Ok(story::mermaid(story).into_bytes()),
         Shape::Json => json(story).map(String::into_bytes),
-        Shape::Waterfall => waterfall(story, run, args),
+        Shape::Waterfall => draw_picture(story, run, args),
     }
 }
 
-fn waterfall(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, CommandError> {
+/// What the object waits for, or else the steps as a waterfall.
+fn draw_picture(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, CommandError> {
     let theme = artifacts::charts::theme(run.folder(), &[])?;
     let theme = if args.dark { theme.darkened() } else { theme };
-    let theme = theme.with_width(SLIDE.0).with_font_size(SLIDE.1).with_smallest(SLIDE.1);
+    let scene = match &story.waits {
+        Some(chain) if args.format != Shape::Waterfall => object_graph::draw_chain(chain, &theme),
+        _ => story::scene(story, &theme.with_width(SLIDE.0).with_font_size(SLIDE.1).with_smallest(SLIDE.1)),
+    };
     let drawn = if args.files.iter().any(|path| is_bitmap(path)) {
-        story::png(story, &theme, SCALE)
+        canvas::png(&scene, SCALE)
     } else {
-        story::svg(story, &theme).map(String::into_bytes)
+        canvas::svg(&scene).map(String::into_bytes)
     };
     Ok(drawn?)
 }
@@ -238,6 +257,7 @@ mod tests {
 
     use script::{Options, Script, Unwatched};
     use wavetank_engine::trace::packed::Wanted;
+    use wavetank_reports::story::State;
 
     use super::*;
 

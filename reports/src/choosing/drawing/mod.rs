@@ -4,6 +4,7 @@
 //!
 //! * `facts` – the numbers of the account; from the records, commands, single pods and what components did.
 //! * `summary` – what happened, in statements of three forms.
+//! * `waits` – what an object waits for.
 //! * `frame` – the time that is shown; `rows` – every row of a run, and those that have changed.
 //! * `figure` – the description of a chart, by an author or by these rules, and its way to the model.
 //! * `words` – numbers, durations and lists in sentences; `contents` – what a period has for pictures to be about.
@@ -15,6 +16,7 @@ pub mod figure;
 mod frame;
 mod rows;
 mod summary;
+mod waits;
 mod words;
 
 use std::sync::Arc;
@@ -25,7 +27,8 @@ use self::facts::Facts;
 pub use self::facts::Observer;
 use self::figure::{Description, Extras, Run, Sheet, View};
 use self::frame::Frame;
-use self::summary::{Statement, Summary};
+pub(crate) use self::summary::{About, Trouble, TroubleState};
+use self::summary::{Statement, Summary, ending};
 use crate::layout::chart::{draw, model};
 use crate::layout::series::Panel;
 use crate::layout::timeline::Mark;
@@ -121,7 +124,31 @@ impl ChartData {
     /// What happened in the run, with the times of its transcript.
     #[doc(hidden)]
     pub fn summarize(&self) -> Vec<String> {
-        Summary::of(&self.facts, (0, self.facts.end)).statements.iter().map(Statement::write_with_instant).collect()
+        ending::write_lines(&self.facts)
+    }
+
+    /// The arguments of the `why` command that explains the worst line of that summary.
+    #[doc(hidden)]
+    pub fn suggest_question(&self) -> Option<Vec<String>> {
+        ending::suggest_question(&self.facts)
+    }
+
+    /// The periods in which an object or a component was not as it should be.
+    pub(crate) fn list_troubles(&self) -> Vec<Trouble> {
+        summary::list_troubles(&self.facts, (0, self.facts.end))
+    }
+
+    /// What an object waits for at an instant, or at the end of the run if that is earlier. [ns]
+    pub(crate) fn diagnose(&self, object: references::ObjectId<'_>, at: u64) -> Option<diagnosis::Link> {
+        waits::diagnose(&self.facts, object, at)
+    }
+
+    pub(crate) fn diagnose_requests(&self, object: references::ObjectId<'_>) -> Option<diagnosis::Link> {
+        waits::diagnose_requests(&self.facts, object)
+    }
+
+    pub(crate) fn find_history(&self) -> Option<&History> {
+        self.facts.history.as_deref()
     }
 
     /// Every cause that the summary of some period of the run may state.

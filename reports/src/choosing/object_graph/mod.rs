@@ -1,9 +1,10 @@
 //! Turns objects and the edges between them into a diagram. The objects are those of a run, or manifests.
 //!
 //! * `selection` – the objects around some others; `words` – labels, summaries and the title.
-//! * `broken` – the picture of a broken reference between manifests.
+//! * `broken` – the picture of a broken reference between manifests; `chain` – that of what an object waits for.
 
 mod broken;
+mod chain;
 pub(crate) mod selection;
 pub(crate) mod words;
 
@@ -12,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use references::{Edge, ObjectName, Relation};
 
 pub use self::broken::BrokenReference;
+pub use self::chain::draw_chain;
 use crate::layout::chart::phrases::count;
 use crate::layout::diagram::Frame;
 use crate::layout::diagram::graph::{self, Arrow, Card, Fit, Graph, Look, Style};

@@ -11,7 +11,7 @@ const MAX_ITEMS: usize = 3;
 /// Parts of the keys of labels that controllers add.
 const GENERATED: [&str; 6] = ["-hash", "-uid", "job-name", "pod-name", "-index", "-generation"];
 
-fn name_relation(relation: Relation) -> &'static str {
+pub(super) fn name_relation(relation: Relation) -> &'static str {
     match relation {
         Relation::Routes => "routes to",
         Relation::Grants => "grants",

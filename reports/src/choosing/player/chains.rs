@@ -6,11 +6,13 @@ use kernel::sort::SharedSort;
 use serde::Serialize;
 
 use super::packing::compress;
-use crate::choosing::story::{self, Log, Spot};
+use crate::choosing::story::{self, Log, Spot, Story};
 use crate::painting::canvas::{Area, Scene};
 
 /// Limit on the chains of one chart.
 const MAX_CHAINS: usize = 300;
+/// Only so many of them say what their object waits for, because that reads the objects of the whole cluster.
+const MAX_DIAGNOSED: usize = 60;
 /// A narrower bar or burst could not be hit with a mouse. [px]
 const MIN_WIDTH: f64 = 6.0;
 
@@ -40,11 +42,15 @@ impl Chains {
         let omitted = spots.len().saturating_sub(MAX_CHAINS);
         spots.shared_sort_by_key(|spot| (!spot.is_incident(), (spot.area.left - spot.area.right) as i64));
         spots.truncate(MAX_CHAINS);
-        spots.shared_sort_by(|one, next| {
-            one.area.top.total_cmp(&next.area.top).then(one.area.left.total_cmp(&next.area.left))
-        });
 
-        Chains { chains: spots.iter().map(|spot| explain_spot(spot, scene, log)).collect(), omitted }
+        let mut explained = Vec::new();
+        for (rank, spot) in spots.iter().enumerate() {
+            let story = if rank < MAX_DIAGNOSED { spot.diagnose(log) } else { spot.explain(log) };
+            explained.push((spot.area, place_story(spot, &story, scene)));
+        }
+        explained
+            .shared_sort_by(|(one, _), (next, _)| one.top.total_cmp(&next.top).then(one.left.total_cmp(&next.left)));
+        Chains { chains: explained.into_iter().map(|(_, chain)| chain).collect(), omitted }
     }
 
     /// The attribute of a figure that `chains.js` reads; empty if nothing can be selected.
@@ -57,14 +63,10 @@ impl Chains {
     }
 }
 
-fn explain_spot(spot: &Spot, scene: &Scene, log: &Log<'_>) -> Chain {
+fn place_story(spot: &Spot, story: &Story, scene: &Scene) -> Chain {
     let Area { left, top, right, bottom } = spot.area;
     let width = (right - left).max(MIN_WIDTH);
     let left = left.midpoint(right) - width / 2.0;
     let shares = [left / scene.width, top / scene.height, width / scene.width, (bottom - top) / scene.height];
-    Chain {
-        label: spot.label.clone(),
-        area: shares.map(|share| (share * 100.0) as f32),
-        text: story::text(&spot.explain(log)),
-    }
+    Chain { label: spot.label.clone(), area: shares.map(|share| (share * 100.0) as f32), text: story::text(story) }
 }

@@ -11,12 +11,11 @@ use objects::Kind;
 use protocol::trace::note::Change;
 use serde_json::Value;
 
-use super::claims::describe_unbound;
 use super::error::NoStory;
 use super::log::{Act, Log, Object, Place};
-use super::owners::{Owners, find_refusal};
+use super::owners::Owners;
 use super::states::{State, is_deletion, list_lives, reached};
-use super::{text, words};
+use super::{text, waits, words};
 use crate::reading::history::wanted::{StateError, WantedState, find_condition};
 
 pub(super) struct Arrival {
@@ -159,10 +158,9 @@ impl<'l> Arrivals<'l> {
             Some(gap) if !is_traced && !self.knows_all_versions(object) || self.log.lacks_last_write(object) => {
                 format!("cannot tell when {name} was {state}: {gap}")
             }
-            _ => match find_refusal(self.log, object, i64::MIN..i64::MAX) {
-                Some(refusal) => format!("{name} did not reach the state {state}; its last warning was: {refusal}"),
-                None if let Some(why) = describe_unbound(self.log, object) => {
-                    format!("{name} did not reach the state {state}. {why}")
+            _ => match waits::diagnose(self.log, object, i64::MAX) {
+                Some((at, chain)) => {
+                    format!("{name} did not reach the state {state}\n{}", text::write_chain(at, &chain))
                 }
                 None => format!("{name} did not reach the state {state}"),
             },

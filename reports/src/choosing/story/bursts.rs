@@ -13,7 +13,7 @@ use protocol::traffic::Loss;
 use super::error::NoStory;
 use super::log::{Act, Log, Place};
 use super::text::instant;
-use super::{Question, Story};
+use super::{Question, Story, waits};
 use crate::duration::short;
 
 /// Limit on the bursts of one answer.
@@ -33,13 +33,17 @@ pub(super) struct Burst {
 /// The name may be empty if the run has only one stream.
 pub(super) fn explain(log: &Log<'_>, name: &str, question: &Question<'_>) -> Result<Story, NoStory> {
     let stream = find_stream(log, name)?;
-    if let Some(state) = question.state.filter(|state| !state.eq_ignore_ascii_case(LOST)) {
+    let subject = format!("traffic/{stream}");
+    let mut lasting = log.troubles.iter().filter(|trouble| trouble.stay.subject == subject);
+    let is_known = |state: &str| state.eq_ignore_ascii_case(LOST) || lasting.clone().any(|it| it.is_called(state));
+    if let Some(state) = question.state.filter(|state| !is_known(state)) {
         return Err(NoStory::new(format!("traffic has no state {state:?}")).with_hint("leave the state out"));
     }
     let bursts = list_bursts(log, stream);
     let count = bursts.len();
+    let lasting = lasting.next().map(|trouble| waits::explain_trouble(log, trouble, question.all));
     if count == 0 {
-        return Story::of_absence(log, &format!("traffic/{stream}"), "lost request");
+        return lasting.map_or_else(|| Story::of_absence(log, &subject, "lost request"), Ok);
     }
     let nth = question.nth.unwrap_or(count);
     if !(1..=count).contains(&nth) {
@@ -50,6 +54,7 @@ pub(super) fn explain(log: &Log<'_>, name: &str, question: &Question<'_>) -> Res
     let tell = |nth: usize| bursts[nth - 1].explain(log, nth, count, question.all);
     let mut story = tell(nth);
     if question.nth.is_none() {
+        story = story.with_waits(lasting.and_then(|lasting| Some((lasting.waits_at, lasting.waits?))));
         let mut earlier = Vec::from_iter(1..count);
         earlier.shared_sort_by_key(|nth| Reverse(bursts[nth - 1].count_lost()));
         earlier.truncate(MAX_BURSTS - 1);

@@ -8,7 +8,8 @@
 //! * `chain` – the causes of a record; `steps` – groups them into steps; `fold` – shortens long stories.
 //! * `action` – what a step does; `second_causes` – why a step came so late.
 //! * `rollout` – the steps of all pods of a workload together.
-//! * `troubles` – restarts, lost readiness and other troubles of a workload's pods.
+//! * `incidents` – restarts, evictions and other incidents of a workload's pods.
+//! * `waits` – what an object waits for, and the troubles of the summary.
 //! * `components` – finds a component by its name; `outages` – its outages; `bursts` – lost requests.
 //! * `spots` – the record behind each bar of a chart.
 //! * `origins` – the command or fault at which a chain begins, for summaries.
@@ -20,11 +21,11 @@ mod action;
 mod arrivals;
 mod bursts;
 mod chain;
-mod claims;
 mod components;
 mod differences;
 mod error;
 mod fold;
+mod incidents;
 mod log;
 mod mermaid;
 pub(crate) mod origins;
@@ -41,8 +42,8 @@ mod steps;
 #[cfg(test)]
 mod tests;
 mod text;
-mod troubles;
 mod wait_words;
+mod waits;
 pub(crate) mod waterfall;
 mod words;
 
@@ -70,8 +71,8 @@ use serde::Serialize;
 use self::action::Action;
 use self::arrivals::{Arrival, Arrivals, Asked};
 use self::components::Component;
+use self::incidents::Incident;
 use self::steps::{Span, WAIT};
-use self::troubles::Trouble;
 use crate::layout::timeline::SpanKind;
 use crate::reading::history::wanted::{WantedState, has_rollouts};
 
@@ -116,6 +117,14 @@ pub struct Story {
     #[doc(hidden)]
     #[serde(skip)]
     pub choices: Vec<String>,
+    /// What the object waits for, if it is not as it should be.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waits: Option<diagnosis::Link>,
+    /// The instant that `waits` is about. [ns]
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "is_start")]
+    pub waits_at: i64,
 }
 
 /// What a component did.
@@ -197,6 +206,11 @@ fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+fn is_start(at: &i64) -> bool {
+    *at == 0
+}
+
 /// Which story.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Question<'q> {
@@ -263,6 +277,8 @@ impl Story {
             earlier: Vec::new(),
             behind: Vec::new(),
             choices: Vec::new(),
+            waits: None,
+            waits_at: 0,
         }
     }
 
@@ -345,9 +361,68 @@ pub(crate) fn description(story: &Story) -> String {
 }
 
 fn tell(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<Story, NoStory> {
-    if let Some(trouble) = question.state.and_then(|state| Trouble::read(state, object.kind)) {
-        return trouble.explain(log, object, question);
+    let troubles = log.troubles.iter().filter(|trouble| trouble.is_about(waits::name_object(object)));
+    let Some(state) = question.state else { return tell_without_state(log, object, question) };
+    let story = match Incident::read(state, object.kind) {
+        Some(incident) => incident.explain(log, object, question),
+        None => tell_arrival(log, object, question),
+    };
+    let story = match story {
+        Ok(story) => story,
+        Err(problem) => {
+            let named = troubles.filter(|trouble| trouble.is_called(state)).collect();
+            if let Some(story) = waits::choose_trouble(log, named, question)? {
+                return Ok(story);
+            }
+            // The summary also prints the words of the chain, such as `OOMKilled`.
+            let chain = waits::diagnose(log, object, i64::MAX).map(|(_, chain)| chain);
+            let is_named = chain.is_some_and(|it| it.list_all().iter().any(|link| link.is_in_state(state)));
+            return if is_named { tell_without_state(log, object, question) } else { Err(problem) };
+        }
+    };
+
+    // A state that is a trouble, such as Failed or Terminating, gets its chain. So does a rollout that is stuck.
+    let mut troubles =
+        troubles.filter(|trouble| trouble.is_called(state) || story.state == State::Progressing.as_str());
+    match troubles.find(|trouble| story.at < trouble.stay.period.1 as i64) {
+        Some(trouble) if story.waits.is_none() && question.nth.is_none() => {
+            let of_trouble = waits::explain_trouble(log, trouble, false);
+            Ok(story.with_waits(of_trouble.waits.map(|chain| (of_trouble.waits_at, chain))))
+        }
+        _ => Ok(story),
     }
+}
+
+/// What the object waits for at the end of the run, and then its latest state or rollout.
+fn tell_without_state(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<Story, NoStory> {
+    let question = Question { state: None, ..*question };
+    let story = tell_arrival(log, object, &question);
+    if question.nth.is_some() {
+        return story;
+    }
+    let chain = waits::diagnose(log, object, i64::MAX).or_else(|| waits::diagnose_requests(log, object));
+    if chain.is_none() {
+        return story;
+    }
+
+    // A state that the object had reached before its trouble began says nothing about that trouble.
+    let own = log.troubles.iter().filter(|trouble| trouble.is_about(waits::name_object(object)));
+    let lasting = own.filter(|trouble| !trouble.stay.has_ended).min_by_key(|trouble| trouble.state);
+    let story = match (story, lasting) {
+        (Ok(story), Some(trouble))
+            if story.at >= trouble.stay.period.0 as i64 && story.state != State::RolledOut.as_str() =>
+        {
+            story
+        }
+        (_, Some(trouble)) => waits::explain_trouble(log, trouble, question.all),
+        (Ok(story), None) => story,
+        (Err(_), None) => Story::new(&words::object(object, ""), &object.key.namespace, ""),
+    };
+    Ok(story.with_waits(chain))
+}
+
+/// When the object reached the state of the question, or its latest state.
+fn tell_arrival(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<Story, NoStory> {
     // The cluster notices a lost node late, or never.
     if object.kind == Kind::Node
         && question.state.is_none()
@@ -365,10 +440,7 @@ fn tell(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<
     if words::has_pods(object.kind) && matches!(state, Some(State::RolledOut | State::Progressing | State::Ready)) {
         let can_test = has_rollouts(object.kind.name()) && arrivals.knows_all_versions(object);
         let finishes = can_test.then(|| arrivals.list(object, &WantedState::RolledOut));
-        if let Some(mut story) = rollout::story(log, object, question, finishes.as_deref())? {
-            if asked.is_none() && question.nth.is_none() {
-                story.choices = troubles::list_later_troubles(log, object, &story);
-            }
+        if let Some(story) = rollout::story(log, object, question, finishes.as_deref())? {
             // `Available` also stands for a rollout, unless that is not what has led to the condition.
             let available = match &asked {
                 Some(asked) if asked.is_available() && can_test && question.nth.is_none() => {
@@ -387,16 +459,7 @@ fn tell(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<
 }
 
 fn of_state(log: &Log<'_>, object: &log::Object, arrival: Arrival, all: bool) -> Story {
-    let mut story = Story::new(&words::object(object, ""), &object.key.namespace, &arrival.state);
-    if arrival.state == State::Failed.as_str()
-        && let Some((at, why)) = &object.eviction
-    {
-        let why = why.split_once(". ").map_or(&**why, |(first, _)| first);
-        story.note = format!("Its kubelet reported an eviction at {}: {why}", text::instant(*at));
-    }
-    if let Some(note) = claims::describe_unbound(log, object) {
-        story.note = note;
-    }
+    let story = Story::new(&words::object(object, ""), &object.key.namespace, &arrival.state);
     match arrival.place {
         Some(place) => story.with_chain(log, place, all),
         None => story,

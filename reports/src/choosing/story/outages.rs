@@ -1,6 +1,6 @@
 //! The outages of a component, and the story of one of them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use etcd::EtcdNote;
 use go::humanize::counted;
@@ -13,8 +13,10 @@ use super::error::NoStory;
 use super::log::{Act, Log, Place};
 use super::steps::WAIT;
 use super::text::instant;
-use super::{Question, Story};
+use super::{Question, Story, waits};
+use crate::choosing::drawing::{About, Trouble, TroubleState};
 use crate::duration::short;
+use crate::reading::account::Account;
 
 /// How many outages the note of a story lists.
 const LISTED: usize = 6;
@@ -67,6 +69,14 @@ pub(super) struct Episode {
 /// The story of a component's last outage, or of the one that the question chooses.
 pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<'_>) -> Result<Story, NoStory> {
     let name = &component.name;
+    // The summary defines these troubles. An episode knows only the record with which one begins.
+    let is_own = |trouble: &&Trouble| matches!(trouble.about, About::Component(agent) if component.contains(agent));
+    let troubles = log.troubles.iter().filter(is_own).filter(|it| component.is_whole && it.state != TroubleState::Down);
+    let named = troubles.filter(|trouble| question.state.is_some_and(|state| trouble.is_called(state)));
+    if let Some(story) = waits::choose_trouble(log, named.collect(), question)? {
+        return Ok(story);
+    }
+
     let state = question.state.map(ComponentState::read).transpose()?;
     let mut episodes = list_episodes(log, component);
     episodes.retain(|episode| state.map_or(episode.is_outage(log), |state| episode.state == state));
@@ -95,7 +105,7 @@ pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<
 
 impl Episode {
     fn is_outage(&self, log: &Log<'_>) -> bool {
-        // The members give up a silent leader just before they elect the next. The outage is the silence before that.
+        // A member gives up a silent leader just before it elects the next. The outage is the silence before that.
         let first = log.entry(self.began);
         let is_brief = self.ended.is_some_and(|end| log.entry(end).at - first.at < WAIT);
         let is_election = is_brief && matches!(first.act, Act::Member(EtcdNote::LeaderLost { .. }));
@@ -104,6 +114,14 @@ impl Episode {
 
     pub fn is_about_leadership(&self) -> bool {
         matches!(self.state, ComponentState::NoLeader | ComponentState::Leading)
+    }
+
+    /// The same outage among the troubles of the summary, whose times count.
+    fn find_trouble<'l>(&self, log: &'l Log<'_>) -> Option<&'l Trouble> {
+        let at = log.entry(self.began).at;
+        let mut own =
+            log.troubles.iter().filter(|it| it.stay.subject == self.subject && it.is_called(self.state.as_str()));
+        own.find(|trouble| trouble.state != TroubleState::Down && at < trouble.stay.period.1 as i64)
     }
 
     pub fn explain(&self, log: &Log<'_>, all: bool) -> Story {
@@ -120,6 +138,7 @@ impl Episode {
         let first = log.entry(self.began);
         let at = instant(first.at);
         let period = match self.ended {
+            _ if let Some(trouble) = self.find_trouble(log) => waits::describe_period(trouble),
             Some(end) => format!("from {at} for {}", short(log.entry(end).at.abs_diff(first.at))),
             None => format!("from {at} on"),
         };
@@ -145,13 +164,18 @@ pub(super) fn list_episodes(log: &Log<'_>, component: &Component) -> Vec<Episode
         component,
         episodes: Vec::new(),
         open: BTreeMap::new(),
-        leader: log.first_etcd_leader,
-        leaderless: BTreeSet::new(),
+        leader: log.first_etcd_leader.or_else(|| find_first_leader(log)),
     };
     for place in &log.landmarks {
         reader.take(*place);
     }
     reader.episodes
+}
+
+/// The account knows the leader of etcd even if the run has written nothing before its first fault.
+fn find_first_leader(log: &Log<'_>) -> Option<Agent> {
+    let name = log.run?.account().leaders.get(Account::ETCD)?.at(0)?.as_deref()?;
+    (0..log.setup.etcd_members).map(Agent::Etcd).find(|member| agent_name(log.setup, *member) == name)
 }
 
 struct Reader<'a> {
@@ -162,8 +186,6 @@ struct Reader<'a> {
     open: BTreeMap<(ComponentState, String), usize>,
     /// The last known leader of etcd.
     leader: Option<Agent>,
-    /// The members of etcd that are down or know no leader.
-    leaderless: BTreeSet<Agent>,
 }
 
 impl Reader<'_> {
@@ -211,13 +233,10 @@ impl Reader<'_> {
         match note {
             EtcdNote::Leader { member, .. } => {
                 self.leader = Some(Agent::Etcd(member));
-                self.leaderless.remove(&by);
                 self.end(ComponentState::NoLeader, &component.name, place);
             }
             EtcdNote::Stopped | EtcdNote::LeaderLost { .. } if component.is_whole => {
-                self.leaderless.insert(by);
-                // A leader that hangs, or that the trace does not name, is lost once a majority has given it up.
-                if self.leader == Some(by) || 2 * self.leaderless.len() > usize::from(self.log.setup.etcd_members) {
+                if self.leader == Some(by) {
                     self.begin(ComponentState::NoLeader, &component.name, place);
                 }
             }

@@ -1,7 +1,5 @@
 //! Which object belongs to which, as the trace shows it: a controller created it while it handled its owner.
 
-use std::ops::Range;
-
 use objects::{Key, Kind};
 use protocol::trace::note::Change;
 
@@ -30,15 +28,6 @@ impl Owners {
     pub fn list_above(&self, object: u32) -> impl Iterator<Item = u32> {
         std::iter::successors(self.of(object), |owner| self.of(*owner)).take(DEEPEST)
     }
-}
-
-/// The latest warning in a period that a controller could not create a pod of a workload. [ns]
-pub(super) fn find_refusal<'l>(log: &'l Log<'_>, workload: &Object, period: Range<i64>) -> Option<&'l str> {
-    let owners = Owners::new(log);
-    let is_own = |object: &Object| object.number == workload.number || owners.belongs(object.number, workload.number);
-    let controllers = log.objects().iter().filter(|object| object.kind != Kind::Pod && is_own(object));
-    let warnings = controllers.flat_map(|controller| &controller.obstacles).filter(|(at, _)| period.contains(at));
-    warnings.max_by_key(|(at, _)| *at).map(|(_, message)| &**message)
 }
 
 fn find_owner(log: &Log<'_>, object: &Object) -> Option<u32> {

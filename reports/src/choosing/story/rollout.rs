@@ -15,7 +15,7 @@ use super::arrivals::Arrival;
 use super::chain::{chain, is_ready};
 use super::error::NoStory;
 use super::log::{Act, Log, Object, Place};
-use super::owners::{Owners, find_refusal, is_creation};
+use super::owners::{Owners, is_creation};
 use super::states::{is_deletion, list_lives};
 use super::steps::{Span, WAIT, spans, spans_from};
 use super::{
@@ -72,12 +72,6 @@ pub(super) fn story(
         story.state = State::Progressing.as_str().to_owned();
         story.note =
             "The rollout did not finish: not all pods were new and available, or old ones were left".to_owned();
-    }
-    let until = if next < log.len() { log.entry(next).at } else { i64::MAX };
-    if story.state == State::Progressing.as_str()
-        && let Some(refusal) = find_refusal(log, workload, log.entry(change as Place).at..until)
-    {
-        story.note += &format!("\nThe API server refused pods: {refusal}");
     }
     Ok(Some(story))
 }

@@ -12,11 +12,11 @@ use protocol::trace::note::Change;
 
 use super::bursts::{Burst, list_bursts};
 use super::components::{Component, list_processes};
+use super::incidents::{explain_record, list_pods, list_turns};
 use super::log::{Act, Log, Object, Place};
 use super::outages::{Episode, list_episodes};
 use super::owners::Owners;
-use super::troubles::{explain_record, list_pods, list_turns};
-use super::{Story, text};
+use super::{Story, text, waits};
 use crate::painting::canvas::{Area, Region, RowSubject, Scene};
 use crate::reading::account::{Fault, Target};
 
@@ -43,6 +43,14 @@ enum Topic {
 impl Spot {
     pub fn is_incident(&self) -> bool {
         matches!(self.topic, Topic::Episode(_) | Topic::Burst { .. })
+    }
+
+    /// The story of its start, after what its object then waits for.
+    pub fn diagnose(&self, log: &Log<'_>) -> Story {
+        match self.topic {
+            Topic::State(place) | Topic::Record(place) => waits::add_chain_of_record(log, self.explain(log), place),
+            _ => self.explain(log),
+        }
     }
 
     pub fn explain(&self, log: &Log<'_>) -> Story {
@@ -248,7 +256,7 @@ fn list_bars(row: &[Region], find: impl Fn(i64, i64) -> Option<Topic>) -> Vec<Sp
 }
 
 /// The node itself, or the node of a pod at an instant. [ns]
-fn find_node<'l>(log: &'l Log<'_>, object: &'l Object, at: i64) -> Option<&'l str> {
+pub(super) fn find_node<'l>(log: &'l Log<'_>, object: &'l Object, at: i64) -> Option<&'l str> {
     let last = object.commits.iter().map(|commit| log.entry(*commit as Place)).rfind(|write| write.at <= at);
     match (last.map(|write| &write.act), &object.at_start) {
         (Some(Act::Committed(Change::Pod { node, .. })), _) | (None, Some(Change::Pod { node, .. })) => Some(node),

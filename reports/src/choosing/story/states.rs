@@ -235,11 +235,27 @@ fn is_called(kind: Kind, text: &str) -> bool {
         || kind.definition().is_some_and(|definition| definition.short.contains(&text))
 }
 
+/// The message with which a command's creation of an object was refused. That for a Secret may quote its values.
+fn find_refused_creation<'l>(log: &'l Log<'_>, kind: &str, name: &str) -> Option<&'l str> {
+    let mut refusals = log.run?.account().failed_commands.iter().flat_map(|command| &command.refusals);
+    let refusal = refusals.rfind(|refusal| {
+        let is_named = refusal.name.as_deref() == Some(name) || refusal.status.details.name == name;
+        let mut kinds = Kind::ALL.into_iter().filter(|own| *own != Kind::Secret && own.plural() == refusal.resource);
+        refusal.verb == "create" && is_named && kinds.any(|own| is_called(own, &kind.to_lowercase()))
+    })?;
+    Some(&refusal.status.message)
+}
+
 /// How many names a message lists.
 const LISTED: usize = 5;
 
 fn unknown(log: &Log<'_>, of_kind: &[&Object], kind: &str, name: &str, namespace: Option<&str>) -> NoStory {
     let place = namespace.map(|space| format!(" in namespace {space}")).unwrap_or_default();
+    if let Some(refusal) = find_refused_creation(log, kind, name) {
+        return NoStory::new(format!(
+            "this run has no {kind}/{name}{place}, because the API server refused it: {refusal}"
+        ));
+    }
     if of_kind.is_empty() {
         let mut kinds: Vec<String> =
             log.objects().iter().filter(|o| !o.commits.is_empty()).map(|o| o.kind.name().to_lowercase()).collect();

@@ -109,7 +109,10 @@ impl Grouping<'_> {
     fn add(&mut self, by: Agent, action: Action, last: usize) {
         let records = (self.links[self.from], self.links[last]);
         let end = self.at(last).max(self.end);
-        let object = self.log.entry(records.1).object;
+        // The write that follows a failed attempt may be about the victim of a preemption.
+        let attempt = (self.from..=last).rfind(|link| matches!(self.act(*link), Some(Act::Schedule(_))));
+        let subject = if matches!(action, Action::Chooses { .. }) { attempt.unwrap_or(last) } else { last };
+        let object = self.log.entry(self.links[subject]).object;
         let count = last + 1 - self.from;
         let span = Span { start: self.end, end, by, action, object, etcd: 0, records, count };
         self.push_with_waits(span, self.sum_waits(last));

@@ -1,5 +1,7 @@
 //! A story as text, one line a step.
 
+use diagnosis::Wording;
+
 use super::{State, Step, Story};
 use crate::duration::{MILLISECOND, SECOND, decimal, short};
 use crate::layout::timeline::SpanKind;
@@ -10,9 +12,17 @@ const WIDEST: usize = 110;
 /// Steps with at least this share of the time are marked. [percent]
 const MARKED: f64 = 10.0;
 
-/// The story with a heading, and a line for each step.
+/// What the object waits for, and then the story with a heading, and a line for each step.
 pub fn text(story: &Story) -> String {
-    let mut out: String = story.earlier.iter().map(|earlier| text(earlier) + "\n").collect();
+    let mut out = String::new();
+    if let Some(chain) = &story.waits {
+        out += &format!("{}\n", write_chain(story.waits_at, chain));
+        if story.steps.is_empty() && story.headline.is_empty() {
+            return out;
+        }
+        out += "\n";
+    }
+    out.extend(story.earlier.iter().map(|earlier| text(earlier) + "\n"));
     out += &format!("{}\n", heading(story));
     if !story.note.is_empty() {
         out += &format!("{}\n", story.note);
@@ -42,6 +52,12 @@ pub fn text(story: &Story) -> String {
         out += &format!("\n{}\n", story.choices.join("\n"));
     }
     out
+}
+
+/// What an object waits for at an instant, one line for each link. [ns]
+pub(super) fn write_chain(at: i64, chain: &diagnosis::Link) -> String {
+    let Wording { first, rest } = chain.write_lines();
+    Vec::from_iter([format!("At {}, {first}", instant(at))].into_iter().chain(rest)).join("\n")
 }
 
 /// `Pod web-0 was Ready at 3.508s, 2.428s after the command`.

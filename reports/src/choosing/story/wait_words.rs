@@ -45,7 +45,7 @@ pub(super) fn describe_wait(log: &Log<'_>, span: &Span, awaited: Awaited, subjec
 pub(super) fn describe_time_before(awaited: Awaited, subject: &str) -> String {
     match awaited {
         Awaited::Watch | Awaited::WatchCache => format!("loses its watch of {subject}"),
-        Awaited::LeaderLease => "has yet to read the last leader's lease".to_owned(),
+        Awaited::LeaderLease => "is not the leader yet".to_owned(),
         Awaited::LeaseRenewal => "has yet to begin the next renewal of its lease".to_owned(),
         Awaited::NodeHeartbeat => format!("has yet to begin the grace period of {subject}"),
         _ => "does not act yet".to_owned(),

@@ -110,7 +110,10 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         }
         Action::Until(note) => until(note, &format!("container {}", note.container)),
         Action::ShutsDown { container } => format!("waits until container {container} has shut down"),
-        Action::FailsToPull { image } => format!("fails to pull image {image}"),
+        Action::FailsToPull { image } => match log.behind.get(&span.records.1).map(|fault| &log.entry(*fault).act) {
+            Some(Act::FaultBegan(fault)) => format!("fails to pull image {image} because of the fault: {fault}"),
+            _ => format!("fails to pull image {image}"),
+        },
         Action::Starts { container } => format!("starts container {container}"),
         Action::BecomesReady { container } => format!("waits until container {container} is ready"),
         Action::Runs { container } => format!("runs container {container} until it exits"),
@@ -210,16 +213,17 @@ pub(super) fn describe_waits(log: &Log<'_>, request: Place) -> String {
 }
 
 /// Why a step that is usually short has waited.
-fn obstacle<'l>(log: &'l Log<'_>, span: &Span) -> Option<&'l str> {
+fn obstacle(log: &Log<'_>, span: &Span) -> Option<String> {
     let is_retry =
         matches!(span.action, Action::Awaits { awaited: Awaited::Retry | Awaited::PodSync | Awaited::Mount, .. });
     let is_start = is_retry || matches!(span.action, Action::Prepares | Action::Starts { .. });
     if !is_start || !matches!(span.by, Agent::Kubelet(_)) {
         return None;
     }
-    let warnings = &log.objects()[span.object? as usize].obstacles;
-    let (_, message) = warnings.iter().rfind(|(at, _)| (span.start..span.end - WAIT).contains(at))?;
-    Some(message.trim_start_matches("Error: "))
+    let pod = super::waits::name_object(&log.objects()[span.object? as usize]);
+    let events = log.events.list(pod, u64::try_from(span.end - WAIT - 1).ok()?);
+    let event = events.iter().rfind(|event| event.reason == "Failed" || event.is_about_setup())?;
+    (event.at as i64 >= span.start).then(|| event.message.trim_start_matches("Error: ").to_owned())
 }
 
 /// What a kubelet does up to a step in the life of a container.

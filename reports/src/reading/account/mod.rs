@@ -12,6 +12,7 @@ mod fault_labels;
 mod known_faults;
 mod lost_requests;
 mod messages;
+mod outages;
 mod pairs;
 mod reason;
 mod refusal;
@@ -26,6 +27,7 @@ mod workload;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use diagnosis::evidence::Evidence;
 use serde::{Deserialize, Serialize};
 
 pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, FaultKind, Node, NodeState, Target};
@@ -88,6 +90,10 @@ pub struct Account {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repeated_commands: Vec<RepeatedCommand>,
+    /// Only the account of a figure, a diagnosis or a stored run has it.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "Evidence::is_empty")]
+    pub evidence: Evidence,
 }
 
 impl Account {

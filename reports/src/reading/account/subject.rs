@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use objects::{Key, Pod};
+use references::ObjectName;
 use serde::{Deserialize, Serialize};
 
 /// An object that a finding is about: usually the owner of pods, or a pod that has none.
@@ -51,6 +52,11 @@ impl Subject {
     #[doc(hidden)]
     pub fn key(&self) -> Key {
         Key::new(&self.namespace, &self.name)
+    }
+
+    #[doc(hidden)]
+    pub fn to_name(&self) -> ObjectName {
+        ObjectName { kind: self.kind.clone(), namespace: self.namespace.clone(), name: self.name.clone() }
     }
 
     /// Whether its pods belong to their nodes, and come and go with them.

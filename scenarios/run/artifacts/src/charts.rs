@@ -142,6 +142,12 @@ impl Drawings {
         Ok(Drawings::chart_data(run)?.map(Arc::new))
     }
 
+    /// The arguments of the `why` command that explains the worst trouble of a run.
+    #[doc(hidden)]
+    pub fn suggest_question(&self, run: &Run) -> Option<Vec<String>> {
+        panics::contain(|| self.read_chart_data(run).ok()??.suggest_question()).ok()?
+    }
+
     /// Warnings for the user about characters that the bitmaps so far could not show.
     pub fn warnings(&self) -> Vec<String> {
         self.missing_glyphs().sentences()

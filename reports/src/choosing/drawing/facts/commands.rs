@@ -156,10 +156,6 @@ impl Command {
         !self.waits && self.end - self.start > SECOND
     }
 
-    pub fn has_all_writes(&self) -> bool {
-        self.writes.len() < REQUESTS
-    }
-
     /// The value of `--replicas`.
     pub fn replicas(&self) -> Option<u32> {
         let (_, rest) = self.line.split_once("--replicas")?;

@@ -47,6 +47,7 @@ use crate::choosing::story::origins::{LedTo, Origins};
 use crate::layout::series::Panel;
 use crate::layout::timeline::Mark;
 use crate::reading::account::{Account, NodeState};
+use crate::reading::events::Events;
 use crate::reading::history::History;
 
 /// A script often ends at the very instant of the change that it has waited for. That last state gets this length, so
@@ -58,6 +59,8 @@ const OPEN: u64 = u64::MAX;
 #[derive(Clone, Debug)]
 pub(super) struct Facts {
     pub end: u64,
+    /// The start of the script on the cluster's calendar.
+    pub calendar_start: Instant,
     pub account: Account,
     /// Whether the trace has more than commands, marks and faults.
     pub has_full_trace: bool,
@@ -79,6 +82,7 @@ pub(super) struct Facts {
     pub actors: Vec<Actor>,
     pub actions: Actions,
     pub objects: Vec<Object>,
+    pub events: Events,
     /// `None` without a full trace, and in runs of older versions.
     pub history: Option<Arc<History>>,
     pub workloads: Vec<Workload>,
@@ -204,6 +208,7 @@ pub struct Observer<'a> {
     elections: Elections,
     cron_jobs: cron_jobs::Reader,
     objects: objects::Reader,
+    events: Events,
     workloads: workloads::Reader,
     autoscalers: BTreeMap<Key, Autoscaler>,
     nodes: Nodes,
@@ -232,6 +237,7 @@ impl<'a> Observer<'a> {
             elections: Elections::default(),
             cron_jobs: cron_jobs::Reader::default(),
             objects: objects::Reader::default(),
+            events: Events::default(),
             workloads: workloads::Reader::new(window, present),
             autoscalers: BTreeMap::new(),
             nodes,
@@ -279,6 +285,7 @@ impl<'a> Observer<'a> {
         self.elections.take(at, note);
         self.cron_jobs.take(at, note);
         self.objects.take(at, note);
+        self.events.take(at, note);
         self.workloads.take(at, record);
         self.nodes.take(record);
         self.derived.take(record);
@@ -310,6 +317,7 @@ impl<'a> Observer<'a> {
 
         Facts {
             end,
+            calendar_start: self.setup.wall(self.window.zero),
             account,
             has_full_trace: self.full,
             complete_from,
@@ -325,6 +333,7 @@ impl<'a> Observer<'a> {
             actors: self.deeds.finish(self.setup),
             actions: self.actions.finish(),
             objects: self.objects.finish(),
+            events: self.events,
             history: None,
             workloads,
             autoscalers: self.autoscalers.into_values().collect(),

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use objects::Kind;
+use protocol::client::Agent;
 
-use super::troubles::{Trouble, Witness};
-use super::{MAX_ALIKE, Statement};
+use super::{About, MAX_ALIKE, Statement, Trouble};
 use crate::choosing::drawing::facts::{Command, Facts, Part};
 use crate::choosing::drawing::{Period, within, words};
 use crate::choosing::story::origins::{Effect, LedTo, Origin};
@@ -18,14 +18,14 @@ pub(in crate::choosing::drawing) fn list_causes(facts: &Facts) -> Vec<Statement>
 }
 
 /// The origin of the record with which a trouble begins.
-pub(super) fn explain_trouble(facts: &Facts, trouble: &Trouble<'_>) -> Option<Statement> {
-    let witness = trouble.witness?;
-    let is_about = |link: &&LedTo| match (witness, link.effect()) {
-        (Witness::Etcd, Effect::EtcdLosesLeader) => true,
-        (Witness::Process(process), Effect::ProcessExits(agent)) => process == *agent,
-        (Witness::Node(node), Effect::NodeNotReady(key)) => *node == *key.name,
-        (Witness::Workload(workload), Effect::PodNotReady(key) | Effect::PodDeleted(key)) => {
-            workload.pods.iter().any(|pod| pod.key == *key)
+pub(super) fn explain_trouble(facts: &Facts, trouble: &Trouble) -> Option<Statement> {
+    let is_about = |link: &&LedTo| match (&trouble.about, link.effect()) {
+        (About::Component(Agent::Etcd(_)), Effect::EtcdLosesLeader) => true,
+        (About::Component(process), Effect::ProcessExits(agent)) => process == agent,
+        (About::Object(node), Effect::NodeNotReady(key)) => node.kind == "Node" && *node.name == *key.name,
+        (About::Object(object), Effect::PodNotReady(key) | Effect::PodDeleted(key)) => {
+            let mut own = facts.workloads.iter().filter(|it| it.account.subject.to_name() == *object);
+            own.any(|workload| workload.pods.iter().any(|pod| pod.key == *key))
         }
         _ => false,
     };
@@ -45,13 +45,6 @@ pub(super) fn explain_losses(facts: &Facts, stream: &Traffic, period: Period) ->
         }
     }
     statements
-}
-
-/// The last pod that a command has brought up, or else the last that it has removed.
-pub(super) fn find_result(facts: &Facts, command: usize, period: Period) -> Option<Statement> {
-    let own = || list_links(facts, period).iter().filter(|link| *link.origin() == Origin::Command(command));
-    let started = own().rfind(|link| matches!(link.effect(), Effect::PodReady(_)));
-    state_link(facts, started.or_else(|| own().rfind(|link| matches!(link.effect(), Effect::PodDeleted(_))))?)
 }
 
 fn list_links(facts: &Facts, period: Period) -> &[LedTo] {

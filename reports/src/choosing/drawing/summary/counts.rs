@@ -1,15 +1,14 @@
 //! The counts of a period: lost requests, restarts, evictions, failed commands.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use go::humanize::with_commas;
-use indexmap::IndexSet;
 use kernel::sort::SharedSort;
 use objects::Kind;
 
 use super::{MAX_ALIKE, Statement, causes};
-use crate::choosing::drawing::facts::{Command, Facts, OUT_OF_MEMORY, Probe, State, Workload};
+use crate::choosing::drawing::facts::{Facts, OUT_OF_MEMORY, Probe, State, Workload};
 use crate::choosing::drawing::{Period, rows, within, words};
 use crate::choosing::from_trace::losses;
 use crate::reading::account::{Count, LossCause, Reason, Restart, Traffic};
@@ -117,7 +116,6 @@ impl Tally {
             }
         }
         self.add(&subject, "rescale", "by an autoscaler".to_owned(), account.rescales.iter().map(|it| it.0));
-        self.add(&subject, "completed pod", String::new(), account.completed.iter().copied());
         let failed = workload.pods.iter().filter_map(|pod| Some(pod.first(State::Failed)?.0));
         self.add(&subject, "failed pod", String::new(), failed);
         for (reason, instants) in &account.refusals {
@@ -126,10 +124,13 @@ impl Tally {
     }
 }
 
-pub(super) fn count_incidents(facts: &Facts, period: Period) -> Vec<Statement> {
+/// The workloads that are `explained` are left out.
+pub(super) fn count_incidents(facts: &Facts, period: Period, explained: &BTreeSet<&str>) -> Vec<Statement> {
     let mut tally = Tally { period, counts: BTreeMap::new() };
     for workload in facts.workloads.iter().filter(|workload| workload.has_own_troubles()) {
-        tally.add_workload(workload);
+        if !explained.contains(workload.name_with_kind().as_str()) {
+            tally.add_workload(workload);
+        }
     }
     for outage in &facts.outages {
         if let Some(reason) = outage.emerged {
@@ -181,22 +182,4 @@ fn name_restart(restart: &Restart) -> String {
         None if restart.reason.as_deref() == Some("OOMKilled") => OUT_OF_MEMORY.to_owned(),
         None => restart.exit_code.map_or(String::new(), |code| format!("exit code {code}")),
     }
-}
-
-pub(super) fn count_writes(command: &Command) -> Option<Statement> {
-    let names = command.writes.iter().map(|write| words::name_object(write.kind, &write.key));
-    let names = Vec::from_iter(IndexSet::<String>::from_iter(names));
-    let deed = if command.writes.iter().all(|write| write.deletes) { "deletion" } else { "write" };
-    let value = words::count(command.writes.len(), &format!("accepted {deed}"));
-    if !command.has_all_writes() {
-        return Some(state_count(command.name(), format!("at least {value}"), None));
-    }
-    (!names.is_empty()).then(|| state_count(command.name(), value, Some(words::list(&names))))
-}
-
-/// `None` if the workload is short of pods, which is stated as a trouble.
-pub(super) fn count_ready_pods(workload: &Workload, period: Period) -> Option<Statement> {
-    let pods = workload.account.pods.at(period.1 - 1).filter(|pods| !pods.is_short() && !workload.wanted.is_empty())?;
-    let value = format!("{} of {} ready at the end", pods.available, words::count(pods.desired? as usize, "pod"));
-    (pods.available > 0).then(|| state_count(workload.name_with_kind(), value, None))
 }

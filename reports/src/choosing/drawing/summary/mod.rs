@@ -1,25 +1,30 @@
 //! What happened in a period of a run, as statements of three forms. Nothing here concludes a cause from the clock.
 //!
 //! * `statement` – the forms and their words.
-//! * `troubles` – states and their periods; `counts` – numbers of the account; `causes` – links that the trace has.
+//! * `trouble`, `troubles` – states and their periods; `counts` – numbers of the account.
+//! * `causes` – links that the trace has; `ending` – what only the summary of a whole run has.
 
 mod causes;
 mod counts;
+pub(super) mod ending;
 mod statement;
+mod trouble;
 mod troubles;
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
 use kernel::sort::SharedSort;
 
 pub(super) use self::causes::list_causes;
 pub(super) use self::statement::Statement;
+pub(crate) use self::trouble::{About, Trouble, TroubleState};
 pub(super) use self::troubles::list_troubles;
-use self::troubles::{Layer, Trouble};
-use super::facts::{Command, Facts, Workload};
-use super::{Period, within, words};
+use super::facts::Facts;
+use super::{Period, overlap, words};
 use crate::choosing::from_trace::losses;
+use crate::duration::SECOND;
 use crate::painting::short_names::shorten_pods;
 
 /// Limit on the statements of one sort, such as nodes that are still not ready. The others are counted.
@@ -30,6 +35,8 @@ const SUBTITLE_LENGTH: usize = 125;
 #[derive(Default)]
 pub(super) struct Summary {
     pub statements: Vec<Statement>,
+    /// The troubles among them.
+    troubles: Vec<Trouble>,
     /// Those statements that only repeat a fault of the script.
     faults: Vec<Statement>,
     /// Those that count lost requests.
@@ -37,23 +44,23 @@ pub(super) struct Summary {
 }
 
 impl Summary {
-    /// What is still wrong at the end, the longest troubles, the counts, and the result of the last change.
+    /// What is still wrong at the end, the longest trouble of each subject, and the counts.
     pub fn of(facts: &Facts, period: Period) -> Summary {
-        let mut troubles = list_troubles(facts, period);
-        troubles.shared_sort_by_key(|trouble| Reverse(trouble.stay.period.1 - trouble.stay.period.0));
+        let troubles = choose_troubles(facts, period);
         let (ended, lasting): (Vec<_>, Vec<_>) = troubles.iter().partition(|trouble| trouble.stay.has_ended);
 
         let mut summary = Summary::default();
-        summary.add_lasting(facts, &lasting);
-        summary.add_longest(facts, &ended);
+        summary.add_troubles(facts, &lasting, "more lasting problem");
+        summary.add_troubles(facts, &ended, "shorter problem");
         summary.statements.extend(counts::count_peaks(facts, period));
         let requests = counts::count_requests(facts, period);
         if facts.streams().iter().any(|stream| !losses::periods(stream, period).is_empty()) {
             summary.losses.extend(requests.iter().filter(|it| matches!(it, Statement::Count { .. })).cloned());
         }
         summary.statements.extend(requests);
-        summary.statements.extend(counts::count_incidents(facts, period));
-        summary.add_last_change(facts, period);
+        // The chain of a lasting trouble says more than the counts of its restarts or refusals.
+        let explained = BTreeSet::from_iter(lasting.iter().map(|trouble| trouble.stay.subject.as_str()));
+        summary.statements.extend(counts::count_incidents(facts, period, &explained));
         summary
     }
 
@@ -83,62 +90,31 @@ impl Summary {
         shorten_pods(&Vec::from_iter(self.choose_for_subtitle().iter().map(ToString::to_string)).join(" · "))
     }
 
-    fn add_lasting(&mut self, facts: &Facts, troubles: &[&Trouble<'_>]) {
-        let mut seen: BTreeMap<Layer, usize> = BTreeMap::new();
+    /// Each sort of subject gets its statements, because an effect often lasts longer than the outage below it.
+    fn add_troubles(&mut self, facts: &Facts, troubles: &[&Trouble], rest: &str) {
+        let mut seen = Vec::new();
         let mut others = 0;
         for trouble in troubles {
-            let alike = seen.entry(trouble.layer).or_default();
-            *alike += 1;
-            if *alike <= MAX_ALIKE {
-                self.add_trouble(facts, trouble);
-            } else {
+            let is_node = matches!(&trouble.about, About::Object(object) if object.kind == "Node");
+            let sort = (discriminant(&trouble.about), is_node);
+            if seen.iter().filter(|known| **known == sort).count() >= MAX_ALIKE {
                 others += 1;
+                continue;
             }
+            seen.push(sort);
+
+            let statement = Statement::State(trouble.stay.clone());
+            if trouble.about == About::Fault {
+                self.faults.push(statement.clone());
+            }
+            self.add(Some(statement));
+            if trouble.stay.has_ended {
+                self.add(causes::explain_trouble(facts, trouble));
+            }
+            self.troubles.push((*trouble).clone());
         }
         if others > 0 {
-            self.statements.push(counts::state_count("cluster", words::count(others, "more lasting problem"), None));
-        }
-    }
-
-    /// Each layer gets a statement, because an effect often lasts longer than the outage below it.
-    fn add_longest(&mut self, facts: &Facts, troubles: &[&Trouble<'_>]) {
-        let mut seen = Vec::new();
-        for trouble in troubles {
-            // The longest fault may be a harmless one.
-            let limit = if trouble.layer == Layer::Faults { MAX_ALIKE } else { 1 };
-            if seen.iter().filter(|layer| **layer == trouble.layer).count() < limit {
-                seen.push(trouble.layer);
-                self.add_trouble(facts, trouble);
-            }
-        }
-    }
-
-    fn add_trouble(&mut self, facts: &Facts, trouble: &Trouble<'_>) {
-        let statement = Statement::State(trouble.stay.clone());
-        if trouble.layer == Layer::Faults {
-            self.faults.push(statement.clone());
-        }
-        self.add(Some(statement));
-        self.add(causes::explain_trouble(facts, trouble));
-    }
-
-    fn add_last_change(&mut self, facts: &Facts, period: Period) {
-        let has_changed = |command: &Command| {
-            within(command.start, period)
-                && if facts.has_full_trace { !command.writes.is_empty() } else { command.changes }
-        };
-        let Some(place) = facts.commands.iter().rposition(has_changed) else { return };
-        let command = &facts.commands[place];
-        self.add(causes::find_result(facts, place, period).or_else(|| counts::count_writes(command)));
-
-        let since = (command.start, period.1);
-        let is_meant = |workload: &&Workload| {
-            let is_written =
-                command.writes.iter().any(|write| write.kind == workload.kind && write.key == workload.key);
-            is_written || !facts.has_full_trace && workload.changes(since).next().is_some()
-        };
-        for workload in facts.own_workloads().map(|(_, workload)| workload).filter(is_meant).take(MAX_ALIKE) {
-            self.add(counts::count_ready_pods(workload, period));
+            self.statements.push(counts::state_count("cluster", words::count(others, rest), None));
         }
     }
 
@@ -149,4 +125,36 @@ impl Summary {
             self.statements.push(statement);
         }
     }
+}
+
+/// For each subject the trouble that lasts, and an ended one if that was longer. The longest come first.
+fn choose_troubles(facts: &Facts, period: Period) -> Vec<Trouble> {
+    let lost = Vec::from_iter(facts.streams().iter().flat_map(|stream| stream.loss_periods()));
+    let mut troubles = list_troubles(facts, period);
+    troubles.retain(|trouble| {
+        let is_noticeable =
+            trouble.measure_length() >= SECOND || lost.iter().any(|it| overlap(*it, trouble.stay.period));
+        !trouble.stay.has_ended || trouble.about != About::Fault && is_noticeable
+    });
+    // Of the lasting troubles of a subject, the state decides, because they are sides of one incident.
+    troubles.shared_sort_by_key(|trouble| match trouble.stay.has_ended {
+        true => (true, Reverse(trouble.measure_length()), trouble.state),
+        false => (false, Reverse(0), trouble.state),
+    });
+
+    let mut chosen: Vec<Trouble> = Vec::new();
+    let mut longest = BTreeMap::new();
+    for trouble in troubles {
+        let object = if let About::Object(object) = &trouble.about { Some(object.clone()) } else { None };
+        let known = longest.entry((trouble.stay.subject.clone(), object)).or_insert(None);
+        if known.is_none_or(|length| trouble.stay.has_ended && length < trouble.measure_length()) {
+            *known = Some(trouble.measure_length());
+            chosen.push(trouble);
+        }
+    }
+    chosen.shared_sort_by_key(|trouble| Reverse(trouble.measure_length()));
+    for trouble in chosen.iter_mut().filter(|trouble| trouble.state == TroubleState::Failing) {
+        trouble.stay.detail = Some(words::list(&Vec::from_iter(&trouble.reasons)));
+    }
+    chosen
 }

@@ -21,7 +21,7 @@ pub(in crate::choosing::drawing) enum Statement {
 
 /// Something was in a state for a period.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::choosing::drawing) struct Stay {
+pub(crate) struct Stay {
     pub subject: String,
     pub state: String,
     pub period: Period,

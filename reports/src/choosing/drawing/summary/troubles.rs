@@ -1,62 +1,38 @@
 //! The periods in which a component or a workload was not as it should be.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use objects::Kind;
+use objects::{Key, Kind};
 use protocol::client::Agent;
 
 use super::counts::name_loss;
 use super::statement::Stay;
+use super::trouble::{About, Trouble, TroubleState};
 use crate::choosing::drawing::facts::{Facts, Part, Workload};
 use crate::choosing::drawing::model::value_at;
 use crate::choosing::drawing::rows::{draw_bars, periods};
 use crate::choosing::drawing::{Period, overlap, within, words};
 use crate::duration::SECOND;
 use crate::painting::meanings::Tone;
-use crate::reading::account::{FaultKind, Reason, RolloutState, Traffic};
+use crate::reading::account::{FaultKind, Reason, RolloutState, Subject, Traffic};
 use crate::reading::history::state::State;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Layer {
-    /// What the script has broken.
-    Faults,
-    Etcd,
-    Database,
-    Processes,
-    Nodes,
-    Workloads,
-    /// What the cluster gives as the reason why a pod is not ready.
-    Obstacles,
-    Objects,
-    Clients,
-}
-
-/// Whose records can show the start of a trouble.
-#[derive(Clone, Copy)]
-pub(super) enum Witness<'a> {
-    Etcd,
-    Process(Agent),
-    Node(&'a str),
-    Workload(&'a Workload),
-}
-
-pub(in crate::choosing::drawing) struct Trouble<'a> {
-    pub stay: Stay,
-    pub(super) layer: Layer,
-    pub(super) witness: Option<Witness<'a>>,
-}
-
 /// The troubles that reach into a period. Each keeps its own start.
-pub(in crate::choosing::drawing) fn list_troubles(facts: &Facts, period: Period) -> Vec<Trouble<'_>> {
+pub(in crate::choosing::drawing) fn list_troubles(facts: &Facts, period: Period) -> Vec<Trouble> {
     let mut reader = Reader { facts, end: period.1, troubles: Vec::new() };
     reader.read_etcd();
     reader.read_processes();
     reader.read_nodes();
     let outages = join(reader.troubles.iter().map(|trouble| trouble.stay.period).collect());
     for workload in facts.workloads.iter().filter(|workload| workload.has_own_troubles()) {
-        let obstacles = reader.read_obstacles(workload);
-        reader.read_shortages(workload, &outages, &obstacles);
+        let first = reader.troubles.len();
+        reader.read_shortages(workload, &outages);
+        reader.read_obstacles(workload);
+        for trouble in &mut reader.troubles[first..] {
+            trouble.reasons = list_reasons(workload, trouble.stay.period);
+        }
     }
+    reader.read_services();
     reader.read_objects();
     reader.read_clients();
     reader.read_faults();
@@ -68,38 +44,56 @@ pub(in crate::choosing::drawing) fn list_troubles(facts: &Facts, period: Period)
 struct Reader<'a> {
     facts: &'a Facts,
     end: u64,
-    troubles: Vec<Trouble<'a>>,
+    troubles: Vec<Trouble>,
 }
 
-impl<'a> Reader<'a> {
-    fn add(&mut self, layer: Layer, subject: &str, state: &str, (start, end): Period) -> &mut Trouble<'a> {
+impl Reader<'_> {
+    fn add(&mut self, about: About, subject: &str, state: TroubleState, (start, end): Period) -> &mut Trouble {
         let stay = Stay {
             subject: subject.to_owned(),
-            state: state.to_owned(),
+            state: state.describe(&about),
             period: (start, end.min(self.end)),
             has_ended: end < self.end,
             detail: None,
         };
-        self.troubles.push_mut(Trouble { stay, layer, witness: None })
+        self.troubles.push_mut(Trouble { stay, about, state, reasons: BTreeSet::new() })
+    }
+
+    fn add_object(&mut self, kind: &str, key: &Key, state: TroubleState, period: Period) -> &mut Trouble {
+        let object = Subject::new(kind, key);
+        self.add(About::Object(object.to_name()), &object.to_string(), state, period)
+    }
+
+    fn add_workload(&mut self, workload: &Workload, state: TroubleState, period: Period) -> &mut Trouble {
+        let kind = if workload.account.subject.kind.is_empty() {
+            workload.kind.name()
+        } else {
+            &workload.account.subject.kind
+        };
+        let about = About::Object(Subject::new(kind, &workload.key).to_name());
+        self.add(about, &workload.name_with_kind(), state, period)
     }
 
     fn read_faults(&mut self) {
         for fault in &self.facts.account.faults {
             let period = (fault.began, fault.ended.unwrap_or(u64::MAX));
-            self.add(Layer::Faults, &words::name_fault(&fault.label), "active", period);
+            self.add(About::Fault, &words::name_fault(&fault.label), TroubleState::Active, period);
         }
     }
 
     fn read_etcd(&mut self) {
         let facts = self.facts;
+        let etcd = About::Component(Agent::Etcd(0));
         for (period, leader) in periods(&facts.leaders, facts.end) {
             if leader.is_none() {
-                self.add(Layer::Etcd, "etcd", "without a leader", period).witness = Some(Witness::Etcd);
+                self.add(etcd.clone(), "etcd", TroubleState::NoLeader, period);
             }
         }
         for (period, is_full) in periods(facts.account.etcd_is_full.changes(), facts.end) {
             if *is_full {
-                self.add(Layer::Database, "etcd", "full", period).stay.detail = Some("alarm NOSPACE".to_owned());
+                let largest = facts.account.describe_largest_kind(period.1).map(|kind| format!("; {kind}"));
+                let detail = format!("alarm NOSPACE{}", String::from_iter(largest));
+                self.add(etcd.clone(), "etcd", TroubleState::Full, period).stay.detail = Some(detail);
             }
         }
     }
@@ -114,8 +108,7 @@ impl<'a> Reader<'a> {
             // A full trace has the whole time without a leader, of which the restart is only a part.
             let is_told_by_lease = outage.lost_lease && facts.has_full_trace;
             if !outage.injected && !is_told_by_lease {
-                let trouble = self.add(Layer::Processes, &component.name, "down", outage.period);
-                trouble.witness = Some(Witness::Process(agent));
+                let trouble = self.add(About::Component(agent), &component.name, TroubleState::Down, outage.period);
                 trouble.stay.detail = outage.name_ending().map(str::to_owned);
             }
         }
@@ -123,16 +116,15 @@ impl<'a> Reader<'a> {
         for (key, lease) in &facts.elections.leases {
             let takeovers = lease.terms.iter().skip(1).map(|(next, _)| next.0).chain([facts.end]);
             for ((term, holder), takeover) in lease.terms.iter().zip(takeovers) {
+                let about = About::Component(*holder);
                 let later = &exits[exits.partition_point(|(_, exit)| exit.period.0 < term.1)..];
                 match later.iter().take_while(|(_, exit)| exit.period.0 < takeover).find(|(agent, _)| agent == holder) {
                     Some((_, exit)) => {
-                        let trouble =
-                            self.add(Layer::Processes, &key.name, "without a leader", (exit.period.0, takeover));
+                        let trouble = self.add(about, &key.name, TroubleState::NoLeader, (exit.period.0, takeover));
                         trouble.stay.detail = exit.name_ending().map(str::to_owned);
-                        trouble.witness = (!exit.injected).then_some(Witness::Process(*holder));
                     }
                     None => {
-                        self.add(Layer::Processes, &key.name, "without a renewal of its lease", (term.1, takeover));
+                        self.add(about, &key.name, TroubleState::NoRenewal, (term.1, takeover));
                     }
                 }
             }
@@ -141,51 +133,44 @@ impl<'a> Reader<'a> {
 
     fn read_nodes(&mut self) {
         for node in self.facts.components.iter().filter(|component| component.part == Part::Node) {
-            let subject = format!("node/{}", node.name);
+            let key = Key::new("", &node.name);
             for period in &node.not_ready {
-                self.add(Layer::Nodes, &subject, "NotReady", *period).witness = Some(Witness::Node(&node.name));
+                self.add_object("Node", &key, TroubleState::NotReady, *period);
             }
             for (pressure, period) in &node.pressures {
-                self.add(Layer::Nodes, &subject, &format!("under {pressure}"), *period);
+                self.add_object("Node", &key, TroubleState::Pressure(pressure), *period);
             }
         }
     }
 
-    fn read_shortages(&mut self, workload: &'a Workload, outages: &[Period], obstacles: &[Period]) {
-        let subject = workload.name_with_kind();
+    fn read_shortages(&mut self, workload: &Workload, outages: &[Period]) {
         for period in workload.list_shortages(self.facts.end) {
             // Every new workload needs a moment for its pods.
             let is_start = workload.ready.iter().take_while(|step| step.0 <= period.0).all(|step| step.1 == 0);
             if is_start && period.1 < self.end && !outages.iter().any(|it| it.0 < period.1 && period.0 < it.1) {
                 continue;
             }
-            // Of a single pod, the obstacle says the same with its reason.
-            let is_same = |it: &Period| it.0 < period.1 && period.1.min(self.end) <= it.1.saturating_add(SECOND);
-            if workload.kind == Kind::Pod && obstacles.iter().any(is_same) {
-                continue;
-            }
-            let state = if workload.kind == Kind::Pod { "not ready" } else { "short of ready pods" };
-            let trouble = self.add(Layer::Workloads, &subject, state, period);
-            trouble.witness = Some(Witness::Workload(workload));
+            let state = if workload.kind == Kind::Pod { TroubleState::NotReady } else { TroubleState::Short };
+            let trouble = self.add_workload(workload, state, period);
             trouble.stay.detail = count_pods(workload, &trouble.stay);
         }
 
         let rollout = workload.account.rollout.changes();
         for (period, _) in periods(rollout, self.facts.end).filter(|(_, it)| it.state == RolloutState::DeadlineExceeded)
         {
-            self.add(Layer::Workloads, &subject, "past its progress deadline", period);
+            self.add_workload(workload, TroubleState::PastDeadline, period);
         }
         let updating = workload.account.rollout.at(self.end - 1).filter(|it| it.state == RolloutState::Updating);
         if let Some(last) = workload.rollouts().take_while(|rollout| rollout.0 < self.end).last()
             && updating.is_some()
             && last.1 >= self.end
         {
-            self.add(Layer::Workloads, &subject, "rolling out", last);
+            self.add_workload(workload, TroubleState::RollingOut, last);
         }
     }
 
-    /// Returns the periods that it has added.
-    fn read_obstacles(&mut self, workload: &Workload) -> Vec<Period> {
+    /// A pod can be stuck while its workload has all the pods that it wants, as in a rollout.
+    fn read_obstacles(&mut self, workload: &Workload) {
         // A failed pod keeps its reason for ever, also after it has been replaced.
         let is_rolled_out =
             workload.account.rollout.at(self.end - 1).is_some_and(|it| it.state == RolloutState::Complete);
@@ -194,25 +179,39 @@ impl<'a> Reader<'a> {
         let is_settled =
             !workload.account.waits.is_empty() && workload.kind != Kind::Pod && (is_rolled_out || has_no_waiting_pod());
 
-        let mut by_state: BTreeMap<String, Vec<Period>> = BTreeMap::new();
+        let mut by_state: BTreeMap<TroubleState, Vec<Period>> = BTreeMap::new();
         for (reason, waits) in &workload.account.waits {
             // Most pods fail their probes while they start.
             let is_probe = matches!(reason, Reason::NotReady { reason, .. } if reason == "Unhealthy");
             let periods = waits.iter().map(|wait| (wait.from, wait.to.unwrap_or(u64::MAX)));
             let periods = periods.filter(|(_, end)| if *end < self.end { !is_probe } else { !is_settled });
-            by_state.entry(name_obstacle(reason)).or_default().extend(periods);
+            let has_node = matches!(reason, Reason::NotReady { .. });
+            by_state
+                .entry(if has_node { TroubleState::Failing } else { TroubleState::Pending })
+                .or_default()
+                .extend(periods);
         }
-
-        let mut added = Vec::new();
-        let subject = workload.name_with_kind();
-        for (obstacle, waits) in by_state {
-            let state = if workload.kind == Kind::Pod { obstacle } else { format!("with a pod {obstacle}") };
+        for (state, waits) in by_state {
             for period in join(waits) {
-                self.add(Layer::Obstacles, &subject, &state, period);
-                added.push(period);
+                self.add_workload(workload, state, period);
             }
         }
-        added
+    }
+
+    /// Only a Service that selects no pod. If its pods are not ready, the trouble is that of their workload.
+    fn read_services(&mut self) {
+        let last = self.end - 1;
+        for service in &self.facts.account.services {
+            let Some(&(since, Some(0))) = service.ready_endpoints.changes().iter().rfind(|(at, _)| *at <= last) else {
+                continue;
+            };
+            let has_selector = service.selector.at(last).is_some_and(|selector| !selector.is_empty());
+            let mut own = self.troubles.iter().filter(|trouble| !trouble.stay.has_ended);
+            let is_explained = own.any(|it| service.workloads.iter().any(|of| it.is_about(of.to_name().as_id())));
+            if has_selector && !is_explained && since + SECOND < self.end {
+                self.add_object("Service", &service.subject.key(), TroubleState::NoEndpoints, (since, u64::MAX));
+            }
+        }
     }
 
     /// Failed Jobs, pending claims, and deletions that have not ended.
@@ -221,18 +220,13 @@ impl<'a> Reader<'a> {
         let end = self.end;
         for object in facts.objects.iter().filter(|object| object.gone.is_none_or(|gone| gone >= end)) {
             if let Some(since) = object.deleting.filter(|since| since + SECOND < self.end) {
-                self.add(
-                    Layer::Objects,
-                    &words::name_object(object.kind, &object.key),
-                    "terminating",
-                    (since, u64::MAX),
-                );
+                self.add_object(object.kind.name(), &object.key, TroubleState::Terminating, (since, u64::MAX));
             }
         }
         for versions in facts.history.iter().flat_map(|history| history.objects()) {
-            let (kind, tone) = match Kind::from_name(&versions.kind) {
-                Some(Kind::Job) => (Kind::Job, Tone::Broken),
-                Some(Kind::PersistentVolumeClaim) => (Kind::PersistentVolumeClaim, Tone::Waiting),
+            let (state, tone) = match Kind::from_name(&versions.kind) {
+                Some(Kind::Job) => (TroubleState::Failed, Tone::Broken),
+                Some(Kind::PersistentVolumeClaim) => (TroubleState::Pending, Tone::Waiting),
                 _ => continue,
             };
             if versions.at(self.end - 1).and_then(|last| State::of_object(&last)).is_none_or(|state| state.tone != tone)
@@ -241,7 +235,7 @@ impl<'a> Reader<'a> {
             }
             let bars = draw_bars(facts, versions, "", State::of_object);
             if let Some(bar) = bars.iter().find(|bar| bar.tone == tone && within(self.end - 1, bar.period)) {
-                self.add(Layer::Objects, &words::name_object(kind, &versions.key), &bar.labels[0], bar.period);
+                self.add_object(&versions.kind, &versions.key, state, bar.period);
             }
         }
     }
@@ -249,19 +243,37 @@ impl<'a> Reader<'a> {
     fn read_clients(&mut self) {
         for stream in self.facts.streams() {
             let subject = format!("traffic/{}", stream.name);
+            let about = About::Traffic(stream.service.to_name());
             if let Some(open) = stream.unanswered {
-                let trouble = self.add(Layer::Clients, &subject, "waiting for answers", (open.since, u64::MAX));
+                let trouble = self.add(about.clone(), &subject, TroubleState::Unanswered, (open.since, u64::MAX));
                 trouble.stay.detail = open.cause.map(name_loss);
             }
             if let Some(since) = find_lasting_loss(stream, self.end) {
-                self.add(Layer::Clients, &subject, "losing every request", (since, u64::MAX));
+                self.add(about, &subject, TroubleState::Losing, (since, u64::MAX));
             }
         }
         let end = self.end;
         for command in self.facts.commands.iter().filter(|command| command.hung() && command.end >= end) {
-            self.add(Layer::Clients, &command.name(), "waiting", (command.start, command.end));
+            self.add(About::Command, &command.name(), TroubleState::Waiting, (command.start, command.end));
         }
     }
+}
+
+/// Kubernetes' words for what has held up the pods of a workload in a period, such as `CrashLoopBackOff`.
+fn list_reasons(workload: &Workload, (start, end): Period) -> BTreeSet<String> {
+    let mut reasons = BTreeSet::new();
+    for (reason, waits) in &workload.account.waits {
+        let later = &waits[..waits.partition_point(|wait| wait.from < end)];
+        if let Reason::NotReady { reason, .. } = reason
+            && later.iter().rev().any(|wait| wait.time_in(start..end) > 0)
+        {
+            reasons.insert(reason.clone());
+        }
+    }
+    if workload.account.refusals.values().flatten().any(|at| within(*at, (start, end))) {
+        reasons.insert("FailedCreate".to_owned());
+    }
+    reasons
 }
 
 /// The first loss after the last served request, if the losses have lasted a second and reach the last second.
@@ -289,22 +301,6 @@ fn count_pods(workload: &Workload, stay: &Stay) -> Option<String> {
     } else {
         format!("{} of {}", workload.ready_at(end - 1), value_at(&workload.wanted, end - 1))
     })
-}
-
-fn name_obstacle(reason: &Reason) -> String {
-    match reason {
-        // The status of the pod alternates between these two.
-        Reason::NotReady { reason, .. } if reason == "ErrImagePull" || reason == "ImagePullBackOff" => {
-            "unable to pull its image".to_owned()
-        }
-        Reason::NotReady { reason, .. } if reason == "Unhealthy" => "failing a probe".to_owned(),
-        Reason::NotReady { reason, .. } => format!("in {reason}"),
-        Reason::NoRoom { resources, .. } => {
-            format!("unschedulable (insufficient {})", words::list(&Vec::from_iter(resources)))
-        }
-        Reason::Unschedulable { .. } => "unschedulable".to_owned(),
-        other => format!("waiting ({})", other.brief()),
-    }
 }
 
 /// Makes one period of those that overlap or touch.

@@ -20,21 +20,10 @@ use protocol::trace::note::{Change, ContainerNote, ContainerStep, Passing, PodSt
 use protocol::trace::{Origin, Record, Wait, What};
 use trace_file::jsonl;
 
+use crate::choosing::drawing::{ChartData, Trouble};
 use crate::reading::account::KnownFaults;
+use crate::reading::events::Events;
 use crate::reading::history::{History, Versions};
-
-/// The reasons of events that say why a pod does not start or is not created, or why a claim is not bound.
-const OBSTACLES: [&str; 9] = [
-    "Failed",
-    "FailedAttachVolume",
-    "FailedBinding",
-    "FailedCreate",
-    "FailedCreatePodSandBox",
-    "FailedMount",
-    "FailedPrepareDynamicResources",
-    "ProvisioningFailed",
-    "VolumeMismatch",
-];
 
 /// Position of an entry in the log.
 pub(super) type Place = usize;
@@ -82,7 +71,11 @@ pub struct Log<'a> {
     /// For each revision that no API server has reported, the record of etcd that has applied it.
     unreported: BTreeMap<u64, Place>,
     highest_revision: u64,
+    pub(super) events: Events,
     history: Option<&'a History>,
+    /// What the summary knows of the run, and the troubles that it lists.
+    pub(super) run: Option<&'a ChartData>,
+    pub(super) troubles: Vec<Trouble>,
     /// By the numbers of their objects.
     versions: BTreeMap<u32, &'a Versions>,
 }
@@ -172,10 +165,6 @@ pub(super) struct Object {
     /// Of a pod: the first failed scheduling attempt, each time that it waits for a node.
     pub unschedulable: Vec<Place>,
     is_waiting_for_node: bool,
-    /// The warnings that say why it does not start, is not bound, or cannot create a pod, with their times. [ns]
-    pub obstacles: Vec<(i64, Arc<str>)>,
-    /// Of a pod: when and why its kubelet has evicted it. [ns]
-    pub eviction: Option<(i64, Arc<str>)>,
     /// Of a pod: the latest step of its kubelet.
     last_step: Option<Place>,
     /// Of a pod: the restarts of its containers.
@@ -208,7 +197,10 @@ impl<'a> Log<'a> {
             queued: BTreeMap::new(),
             unreported: BTreeMap::new(),
             highest_revision: 0,
+            events: Events::default(),
             history: None,
+            run: None,
+            troubles: Vec::new(),
             versions: BTreeMap::new(),
         }
     }
@@ -267,6 +259,7 @@ impl<'a> Log<'a> {
             by: record.note.by,
             act,
         });
+        self.events.take(at.max(0) as u64, &record.note);
         self.note_space(place as Place);
         self.note_waits(&record.note.what, place as Place);
         if let Some(details) = &record.note.details {
@@ -310,12 +303,6 @@ impl<'a> Log<'a> {
             }
             (What::Event { reason, .. }, Some(pod)) if ["TriggeredScaleUp", "Nominated"].contains(&&**reason) => {
                 self.orders.entry(task).or_insert(pod);
-            }
-            (What::Event { reason, message, .. }, Some(pod)) if OBSTACLES.contains(&&**reason) => {
-                self.objects[pod as usize].obstacles.push((entry.at, message.clone()));
-            }
-            (What::Event { reason, message, .. }, Some(pod)) if &**reason == "Evicted" => {
-                self.objects[pod as usize].eviction = Some((entry.at, message.clone()));
             }
             (What::Webhook(call), _) if &*call.outcome != "converted" => {
                 if let Some(request) = entry.cause {
@@ -396,8 +383,6 @@ impl<'a> Log<'a> {
             revisions: Vec::new(),
             unschedulable: Vec::new(),
             is_waiting_for_node: false,
-            obstacles: Vec::new(),
-            eviction: None,
             last_step: None,
             restarts: Vec::new(),
             stabilized_since: None,

@@ -7,15 +7,18 @@ use protocol::trace::note::{Change, PodState};
 use serde_json::Value;
 
 use super::{Act, Entry, Log, Object, Place};
+use crate::choosing::drawing::ChartData;
 use crate::duration::SECOND;
 use crate::reading::history::wanted::find_condition;
-use crate::reading::history::{History, Versions, read_revision};
+use crate::reading::history::{Versions, read_revision};
 
 impl<'a> Log<'a> {
-    /// Adds what only the objects themselves show, such as conditions and labels. All records must have been taken.
+    /// Adds the run's troubles, and what only its objects show, such as conditions. All records must have been taken.
     #[doc(hidden)]
-    pub fn with_history(mut self, history: Option<&'a History>) -> Self {
-        let Some(history) = history else { return self };
+    pub fn with_run(mut self, run: &'a ChartData) -> Self {
+        self.run = Some(run);
+        self.troubles = run.list_troubles();
+        let Some(history) = run.find_history() else { return self };
         self.history = Some(history);
 
         let kinds = Kind::ALL.into_iter().chain(Kind::EXTENSIONS).chain(self.objects.iter().map(|object| object.kind));

@@ -228,5 +228,5 @@ fn why_alone_names_what_does_not_run_and_the_reason_of_the_first_troubled_object
     assert!(console.typed("why").starts_with("All processes are running"));
     let shown = console.typed("ssh kind-worker systemctl stop containerd\njump 45s\nwhy");
     assert!(shown.contains("containerd on kind-worker does not run.\n"), "{shown}");
-    assert!(shown.contains("node/kind-worker is not ready: container runtime is down\n"), "{shown}");
+    assert!(shown.contains("is NotReady: Ready=False (KubeletNotReady: container runtime is down)\n"), "{shown}");
 }

@@ -1,8 +1,10 @@
 //! What `why` alone asks about: the processes that do not run, and the first object that is not as it should be.
 
-use serde_json::Value;
 use simulation::session::Session;
-use wavetank_engine::objects::{Kind, Object, Phase, json};
+use simulation::session::awaited::name_for_kubectl;
+use simulation::session::waits::Waits;
+use wavetank_engine::objects::Kind;
+use wavetank_engine::trace::TraceLevel;
 
 use super::commands::call_of;
 
@@ -17,7 +19,10 @@ pub(super) fn of(session: &Session) -> (Vec<String>, Vec<String>) {
     let mut pods: Vec<_> = pods.iter().collect();
     // Trouble in the cluster's own pods is more often the cause.
     pods.sort_by_key(|pod| &*pod.meta().namespace != "kube-system");
-    let Some(object) = nodes.iter().chain(pods).chain(&deployments).find(|object| is_troubled(object)) else {
+
+    let waits = Waits::of(session);
+    let mut objects = nodes.iter().chain(pods).chain(&deployments);
+    let Some((object, chain)) = objects.find_map(|object| Some((object, waits.diagnose_stored(object)?))) else {
         if lines.is_empty() {
             lines.push(
                 "All processes are running, and all nodes and pods are ready. To ask about one pod, type: why pod/NAME"
@@ -26,32 +31,12 @@ pub(super) fn of(session: &Session) -> (Vec<String>, Vec<String>) {
         }
         return (lines, Vec::new());
     };
-    let meta = object.meta();
-    let kind = object.kind().name().to_lowercase();
-    let namespace = if meta.namespace.is_empty() { String::new() } else { format!(" -n {}", meta.namespace) };
-    let target = format!("{kind}/{}{namespace}", meta.name);
-    lines.push(format!("{target} is not ready{}", reason(object).map_or(".".to_owned(), |why| format!(": {why}"))));
-    (lines, vec![call_of("why", vec![target])])
-}
-
-fn is_troubled(object: &Object) -> bool {
-    match (object.as_node(), object.as_pod()) {
-        (Some(node), _) => !node.ready(),
-        (_, Some(pod)) => !pod.ready() && pod.status.phase != Phase::Succeeded,
-        _ => {
-            let deployment = json::to_json(object);
-            deployment["status"]["readyReplicas"].as_u64().unwrap_or(0)
-                < deployment["spec"]["replicas"].as_u64().unwrap_or(0)
-        }
+    // The function `why` prints the chain and the steps before it, but it needs the trace.
+    if world.setup().trace == TraceLevel::FingerprintOnly {
+        let wording = chain.write_lines();
+        lines.push(wording.first);
+        lines.extend(wording.rest);
+        return (lines, Vec::new());
     }
-}
-
-/// What the object's status says: of its first container that has failed, or else of its first false condition.
-fn reason(object: &Object) -> Option<String> {
-    let status = &json::to_json(object)["status"];
-    let all = |list: &str| status[list].as_array().into_iter().flatten();
-    let containers = all("containerStatuses")
-        .flat_map(|it| [&it["state"]["terminated"], &it["lastState"]["terminated"], &it["state"]["waiting"]]);
-    let is_false = |it: &&Value| it["status"] != "True" && (object.as_node().is_none() || it["type"] == "Ready");
-    containers.chain(all("conditions").filter(is_false)).find_map(|it| it["message"].as_str().map(str::to_owned))
+    (lines, vec![call_of("why", vec![name_for_kubectl(object)])])
 }

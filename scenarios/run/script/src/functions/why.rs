@@ -1,5 +1,6 @@
 //! `why`: when and why an object reached a state, from the trace.
 
+use figures::chart_request::read_chart_data;
 use rhai::{Array, Dynamic, Map};
 use simulation::session::{Nanos, Session};
 use simulation::target::{Target, select_for_story, split_portion};
@@ -22,7 +23,8 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     signatures: &["why(\"KIND/NAME\")", "why(target, state)"],
     summary: "Explains when and why an object reached a state such as `\"Ready\"`, `\"Scheduled\"` or `\"Deleted\"`. \
         It prints the steps that led to the state, starting with the command that caused them, and the time that each \
-        step took. The command `wavetank why` does the same for a finished run.\n\n\
+        step took. If the object is not as it should be, `why` first prints what the object waits for. The command \
+        `wavetank why` does the same for a finished run.\n\n\
         `why` accepts every [target](#targets) and every state that [`wait`](#wait) accepts. Of several objects, it \
         explains the one that reached the state last. A name without a namespace is searched in all namespaces. \
         Without a \
@@ -56,11 +58,11 @@ fn why(call: &Call<'_>) -> Fallible<Dynamic> {
         let problem = Problem::new("`why` needs the trace, which this cluster does not keep");
         return Err(problem.hint("leave `trace: \"fingerprint\"` out of the map given to `cluster`").into());
     }
-    let history = session.object_history();
+    let chart_data = read_chart_data(&*session).map_err(|error| Problem::new(error.to_string()))?;
     let mut log = Log::new(session.world().setup(), session.zero()).with_faults(session.known_faults());
     let read = each_record_of_stored(session, |record| log.take(record));
     read.map_err(|error| Problem::new(format!("the trace cannot be read: {error}")))?;
-    let log = log.with_history(history.as_deref());
+    let log = log.with_run(&chart_data);
     let question = Question { object: &name, state: state.as_deref(), ..Question::default() };
     let story = match Story::find_beyond_objects(&log, &question).map_err(to_problem)? {
         Some(story) => story,

@@ -1,18 +1,15 @@
 //! What an object is waiting for, and what a script can do about it: for the error of a wait that times out.
 
-use std::collections::BTreeSet;
-
+use diagnosis::{Link, Problem};
 use diagnostics::Diagnostic;
-use serde_json::Value;
-use wavetank_engine::objects::event::EventType;
-use wavetank_engine::objects::pod::ContainerState;
-use wavetank_engine::objects::{Key, Kind, Labels, Object, Pod, json};
-use wavetank_engine::pod_faults::PodSet;
-use wavetank_reports::account::{NodeRefusal, Reason};
+use references::{Manifest, ObjectName};
+use wavetank_engine::objects::{Key, Kind, Labels, Object, json};
+use wavetank_reports::account::NodeRefusal;
 use wavetank_reports::history::wanted::find_condition;
 
 use super::Session;
-use super::observer::obstacles::{budgets_against, not_created, obstacles};
+use super::observer::obstacles::budgets_against;
+use super::waits::Waits;
 use crate::target::Selection;
 
 const CLAIM_PROTECTION: &str = "kubernetes.io/pvc-protection";
@@ -20,28 +17,24 @@ const DEFAULT_CLASS: &str = "storageclass.kubernetes.io/is-default-class";
 
 /// `None` if nothing is known to hold the object back.
 pub fn find_awaited(session: &Session, object: &Object) -> Option<Diagnostic> {
-    let holder = find_user_of_claim(session, object).or_else(|| find_content_of_namespace(session, object));
-    if let Some(cause) = holder.or_else(|| find_blocking_field(object)) {
-        return Some(cause);
-    }
-    if object.meta().deleting() {
-        return None;
-    }
-    if let Some(pod) = object.as_pod() {
-        return explain_pod(session, object, pod);
-    }
-    if object.kind() == Kind::PersistentVolumeClaim {
-        return explain_claim(session, &object.key()).or_else(|| find_warning(session, object));
-    }
+    let name = name_for_kubectl(object);
+    let last_state = find_last_state(object);
+    let of_end = last_state.map(|state| format!("wait for \"{state}\", or read its log: kubectl(\"logs {name}\")"));
 
-    if let Some(cause) = find_end_of_job(object).or_else(|| find_missing_controller(session, object)) {
-        return Some(cause);
-    }
+    let waits = Waits::of(session);
+    let Some(chain) = waits.diagnose_stored(object).filter(Link::has_answer) else {
+        let Some(hint) = of_end else { return find_missing_controller(session, object) };
+        let noun = if object.kind() == Kind::Job { "Job" } else { "pod" };
+        return Some(Diagnostic::new(format!("the {noun} has completed")).with_hint(hint));
+    };
 
-    let pods = session.world.list_pods_of(&PodSet::OwnedBy(object.kind(), object.key()));
-    let mut pods = pods.iter().filter_map(|object| Some((object, object.as_pod()?)));
-    let waiting = pods.find(|(_, pod)| pod.active() && !pod.ready() && !pod.meta.deleting());
-    waiting.and_then(|(object, pod)| explain_pod(session, object, pod)).or_else(|| find_warning(session, object))
+    // The error already has the object's state, and a link that only waits adds nothing to the next one.
+    let mut links = chain.list_all();
+    links.retain(|link| link.problem != Problem::Waits || link.next.is_empty());
+    let sentences = Vec::from_iter(links.iter().map(|link| link.write_sentence(&object.meta().namespace)));
+    let hint = of_end.or_else(|| find_hint(session, &waits, &chain));
+    let hint = hint.unwrap_or_else(|| format!("look with kubectl(\"describe {name}\")"));
+    Some(Diagnostic::new(sentences.join("\n  ")).with_hint(hint))
 }
 
 /// Why a selection of pods is empty, if a workload should create them.
@@ -121,70 +114,17 @@ pub fn name_for_kubectl(object: &Object) -> String {
     }
 }
 
-fn find_blocking_field(object: &Object) -> Option<Diagnostic> {
-    let name = name_for_kubectl(object);
+/// The state of a Job or a pod that has ended for good.
+fn find_last_state(object: &Object) -> Option<&'static str> {
+    if object.meta().deleting() {
+        return None;
+    }
+    if let Some(pod) = object.as_pod() {
+        return (!pod.active()).then(|| pod.status.phase.as_str());
+    }
     let fields = json::to_json(object);
-    let (cause, hint) = match fields["metadata"]["finalizers"][0].as_str() {
-        Some(finalizer) if object.meta().deleting() => (
-            format!("it waits for the finalizer {finalizer}"),
-            format!(
-                r#"if nothing will remove that: kubectl(`patch {name} --type=merge -p '{{"metadata":{{"finalizers":null}}}}'`)"#
-            ),
-        ),
-        _ if object.kind() == Kind::Deployment && fields["spec"]["paused"] == true => {
-            ("it is paused".to_owned(), format!("resume it: kubectl(\"rollout resume {name}\")"))
-        }
-        _ if object.kind() == Kind::Job && fields["spec"]["suspend"] == true => (
-            "it is suspended".to_owned(),
-            format!(r#"resume it: kubectl(`patch {name} -p '{{"spec":{{"suspend":false}}}}'`)"#),
-        ),
-        _ => return None,
-    };
-    Some(Diagnostic::new(cause).with_hint(hint))
-}
-
-/// The finalizer of a claim goes away by itself once no pod uses the claim.
-fn find_user_of_claim(session: &Session, claim: &Object) -> Option<Diagnostic> {
-    if !claim.meta().deleting() || !claim.meta().has_finalizer(CLAIM_PROTECTION) {
-        return None;
-    }
-    let uses_claim = |pod: &Pod| {
-        let mut claims = pod.spec.api.volumes.iter().flatten().filter_map(|it| it.persistent_volume_claim.as_ref());
-        pod.meta.namespace == claim.meta().namespace && claims.any(|used| *used.claim_name == *claim.meta().name)
-    };
-    let pods = session.world.objects(Kind::Pod);
-    let user = pods.iter().find(|pod| pod.as_pod().is_some_and(uses_claim))?;
-    let problem = Diagnostic::new(format!("the pod {} still uses the claim", user.meta().name));
-    Some(problem.with_hints(find_owner(session, user).hints))
-}
-
-/// A namespace goes away only after all that is in it.
-fn find_content_of_namespace(session: &Session, namespace: &Object) -> Option<Diagnostic> {
-    if namespace.kind() != Kind::Namespace || !namespace.meta().deleting() {
-        return None;
-    }
-    let kinds =
-        Kind::ALL.into_iter().chain(Kind::EXTENSIONS).chain(session.custom_kinds()).filter(|kind| kind.namespaced());
-    let mut content = kinds.flat_map(|kind| session.world.objects(kind));
-    let held = content.find(|it| it.meta().namespace == namespace.meta().name && it.meta().deleting())?;
-    let cause = find_awaited(session, &held)?;
-    let text = format!("it still has {}, and {}", name_for_kubectl(&held), cause.without_hints());
-    Some(Diagnostic::new(text).with_hints(cause.hints))
-}
-
-fn find_end_of_job(job: &Object) -> Option<Diagnostic> {
-    if job.kind() != Kind::Job {
-        return None;
-    }
-    let fields = json::to_json(job);
-    let find_true = |name| find_condition(&fields, name).filter(|condition| condition["status"] == "True");
-    let hint = format!("read its log: kubectl(\"logs {}\")", name_for_kubectl(job));
-    if let Some(failed) = find_true("Failed") {
-        let cause = format!("the Job has failed for good: {}", failed["message"].as_str()?);
-        return Some(Diagnostic::new(cause).with_hint(format!("wait for \"Failed\", or {hint}")));
-    }
-    find_true("Complete")?;
-    Some(Diagnostic::new("the Job has completed").with_hint(format!("wait for \"Complete\", or {hint}")))
+    let holds = |name: &&str| find_condition(&fields, name).is_some_and(|condition| condition["status"] == "True");
+    if object.kind() == Kind::Job { ["Failed", "Complete"].into_iter().find(holds) } else { None }
 }
 
 fn find_missing_controller(session: &Session, object: &Object) -> Option<Diagnostic> {
@@ -196,126 +136,82 @@ fn find_missing_controller(session: &Session, object: &Object) -> Option<Diagnos
     Some(problem.with_hint("add one with `controller` or `real_controller`"))
 }
 
-fn explain_pod(session: &Session, object: &Object, pod: &Pod) -> Option<Diagnostic> {
-    if pod.ready() {
-        return None;
+/// The hint of the link that is nearest to the end of a chain.
+fn find_hint(session: &Session, waits: &Waits<'_>, link: &Link) -> Option<String> {
+    if let Some(hint) = link.next.iter().find_map(|next| find_hint(session, waits, next)) {
+        return Some(hint);
     }
-    if !pod.active() {
-        let phase = pod.status.phase.as_str();
-        let hint = format!("wait for \"{phase}\", or read its log: kubectl(\"logs {}\")", name_for_kubectl(object));
-        return Some(
-            Diagnostic::new(format!("the pod {} has ended for good, in phase {phase}", pod.meta.name)).with_hint(hint),
-        );
-    }
-    for volume in pod.spec.api.volumes.iter().flatten() {
-        if let Some(claim) = &volume.persistent_volume_claim
-            && let Some(cause) = explain_claim(session, &Key::new(&pod.meta.namespace, &claim.claim_name))
-        {
-            return Some(cause);
+    let Some(object) = waits.find_object(link) else { return write_hint_for_missing(link) };
+    let name = name_for_kubectl(&object);
+    let namespace = &link.object.namespace;
+    Some(match (&link.problem, object.kind()) {
+        (_, Kind::ResourceQuota) => {
+            format!("raise the quota or ask for less; look with kubectl(\"describe quota -n {namespace}\")")
         }
-    }
-
-    let name = name_for_kubectl(object);
-    let Some(obstacle) = obstacles(&session.world, pod).into_iter().next() else {
-        return find_running_init_container(object, pod).or_else(|| find_warning(session, object));
-    };
-    let hint = match &obstacle {
-        Reason::NoRoom { .. } => {
+        (Problem::Field(path), Kind::Deployment) if path == "spec.paused" => {
+            format!("resume it: kubectl(\"rollout resume {name}\")")
+        }
+        (Problem::Field(path), Kind::Job) if path == "spec.suspend" => {
+            format!(r#"resume it: kubectl(`patch {name} -p '{{"spec":{{"suspend":false}}}}'`)"#)
+        }
+        // A claim gets the default class as soon as there is one.
+        (Problem::Field(_), Kind::PersistentVolumeClaim) if !names_storage(&object) => {
+            write_class_hint(&format!("name: \"standard\", annotations: #{{ \"{DEFAULT_CLASS}\": \"true\" }}"))
+        }
+        (Problem::AwaitsConsumer, _) => "create a pod that uses the claim, and wait for that".to_owned(),
+        // This finalizer goes away by itself once no pod uses the claim.
+        (Problem::Finalizer(_), _) if object.meta().has_finalizer(CLAIM_PROTECTION) && !link.next.is_empty() => {
+            let user = waits.find_object(&link.next[0])?;
+            find_owner(session, &user).hints.pop()?.text
+        }
+        (Problem::Finalizer(_), _) => format!(
+            r#"if nothing will remove that: kubectl(`patch {name} --type=merge -p '{{"metadata":{{"finalizers":null}}}}'`)"#
+        ),
+        (Problem::Unschedulable(message), _) if lacks_room(message) => {
             "request less, or add a node that is large enough: add_node(#{ cpu: \"64\", memory: \"256Gi\" })".to_owned()
         }
-        Reason::Unschedulable { message } if NodeRefusal::all_in(message).contains(&NodeRefusal::Taint) => {
-            format!("give the pod a toleration, or remove a taint; the nodes have {}", list_taints(session))
+        (Problem::Unschedulable(_), _) => format!("see why each node is refused: explain(\"{name}\")"),
+        (Problem::Exits { container, .. }, _) if has_restarted(&object, container) => {
+            format!("read its log: kubectl(\"logs {name} -c {container} --previous\")")
         }
-        Reason::Unschedulable { .. } => format!("see why each node is refused: explain(\"{name}\")"),
-        Reason::NotReady { reason, .. } if reason == "CrashLoopBackOff" => {
-            format!("read its log: kubectl(\"logs {name} --previous\")")
+        (Problem::Exits { container, .. } | Problem::NotReady { container }, _) => {
+            format!("read its log: kubectl(\"logs {name} -c {container}\")")
         }
-        _ => format!("look with kubectl(\"describe {name}\")"),
-    };
-    Some(Diagnostic::new(format!("the pod {} waits: {obstacle}", pod.meta.name)).with_hint(hint))
-}
-
-fn list_taints(session: &Session) -> String {
-    let mut taints = BTreeSet::new();
-    for node in session.world.objects(Kind::Node) {
-        for taint in node.as_node().into_iter().flat_map(|node| node.taints.iter()) {
-            let separator = if taint.value.is_empty() { "" } else { "=" };
-            taints.insert(format!("{}{separator}{}:{}", taint.key, taint.value, taint.effect));
-        }
-    }
-    Reason::names(taints)
-}
-
-/// A sidecar is an init container too, but it counts as ready.
-fn find_running_init_container(object: &Object, pod: &Pod) -> Option<Diagnostic> {
-    let mut containers = pod.status.init_containers.iter();
-    let running = containers.find(|it| !it.ready && matches!(it.state, ContainerState::Running { .. }))?;
-    let cause = format!("the init container {} of the pod {} does not finish", running.name, pod.meta.name);
-    let hint = format!("read its log: kubectl(\"logs {} -c {}\")", name_for_kubectl(object), running.name);
-    Some(Diagnostic::new(cause).with_hint(hint))
-}
-
-fn explain_claim(session: &Session, key: &Key) -> Option<Diagnostic> {
-    let name = &key.name;
-    let Some(claim) = session.world.object(Kind::PersistentVolumeClaim, key) else {
-        let hint = format!("apply it, or compare the names: kubectl(\"get pvc -n {}\")", key.namespace);
-        return Some(Diagnostic::new(format!("the PersistentVolumeClaim {name} does not exist")).with_hint(hint));
-    };
-    let claim = json::to_json(&claim);
-    if claim["spec"]["volumeName"].is_string() {
-        return None;
-    }
-
-    let classes = session.objects("storageclasses").ok()?;
-    let is_default = |class: &Value| class["metadata"]["annotations"][DEFAULT_CLASS] == "true";
-    let (cause, metadata) = match claim["spec"]["storageClassName"].as_str() {
-        None if !classes.iter().any(is_default) => (
-            "a default StorageClass, and the cluster has none".to_owned(),
-            format!("name: \"standard\", annotations: #{{ \"{DEFAULT_CLASS}\": \"true\" }}"),
-        ),
-        Some(wanted) if !wanted.is_empty() && classes.iter().all(|class| class["metadata"]["name"] != wanted) => {
-            (format!("the StorageClass {wanted}, which does not exist"), format!("name: \"{wanted}\""))
-        }
+        (Problem::CannotStart { .. } | Problem::Refused, _) => format!("look with kubectl(\"describe {name}\")"),
         _ => return None,
-    };
-    let hint = format!(
+    })
+}
+
+fn names_storage(claim: &Object) -> bool {
+    let fields = json::to_json(claim);
+    let claim = Manifest(&fields);
+    claim.get("spec.storageClassName").is_set() || claim.get("spec.volumeName").is_set()
+}
+
+fn has_restarted(pod: &Object, container: &str) -> bool {
+    let Some(pod) = pod.as_pod() else { return false };
+    let mut statuses = pod.status.init_containers.iter().chain(pod.status.containers.iter());
+    statuses.any(|status| &*status.name == container && status.restarts > 0)
+}
+
+fn lacks_room(message: &str) -> bool {
+    NodeRefusal::all_in(message).iter().any(|refusal| matches!(refusal, NodeRefusal::Insufficient(_)))
+}
+
+fn write_hint_for_missing(link: &Link) -> Option<String> {
+    let ObjectName { kind, namespace, name } = &link.object;
+    match Kind::from_name(kind)? {
+        Kind::PersistentVolumeClaim => {
+            Some(format!("apply it, or compare the names: kubectl(\"get pvc -n {namespace}\")"))
+        }
+        Kind::StorageClass => Some(write_class_hint(&format!("name: \"{name}\""))),
+        _ => None,
+    }
+}
+
+fn write_class_hint(metadata: &str) -> String {
+    format!(
         "create it first: apply(#{{ apiVersion: \"storage.k8s.io/v1\", kind: \"StorageClass\", \
          metadata: #{{ {metadata} }}, provisioner: \"rancher.io/local-path\" }})"
-    );
-    Some(Diagnostic::new(format!("the claim {name} waits for {cause}")).with_hint(hint))
-}
-
-/// The latest warning about the object or its ReplicaSets. A claim says in ordinary Events what it waits for.
-fn find_warning(session: &Session, object: &Object) -> Option<Diagnostic> {
-    let mut subjects = BTreeSet::from([(object.kind(), object.key())]);
-    for set in session.world.objects(Kind::ReplicaSet) {
-        if set.meta().controller().is_some_and(|owner| owner.uid == object.meta().uid) {
-            subjects.insert((Kind::ReplicaSet, set.key()));
-        }
-    }
-
-    let all = session.world.objects(Kind::Event);
-    let events = all.iter().filter_map(|event| if let Object::Event(event) = &**event { Some(event) } else { None });
-    let latest = events
-        .filter(|event| event.kind == EventType::Warning || object.kind() == Kind::PersistentVolumeClaim)
-        .filter(|it| subjects.contains(&(it.regarding.kind, Key::new(&it.regarding.namespace, &it.regarding.name))))
-        .max_by_key(|event| event.last.or(event.event_time))?;
-    let cause = format!("{} reports {}: {}", latest.regarding.name, latest.reason, latest.message);
-    let hint = match not_created(&latest.regarding.namespace, &latest.message) {
-        Reason::Quota { .. } => {
-            format!(
-                "raise the quota or ask for less; look with kubectl(\"describe quota -n {}\")",
-                latest.regarding.namespace
-            )
-        }
-        _ if &*latest.reason == "WaitForFirstConsumer" => {
-            "create a pod that uses the claim, and wait for that".to_owned()
-        }
-        _ => {
-            let key = Key::new(&latest.regarding.namespace, &latest.regarding.name);
-            let regarded = session.world.object(latest.regarding.kind, &key)?;
-            format!("look with kubectl(\"describe {}\")", name_for_kubectl(&regarded))
-        }
-    };
-    Some(Diagnostic::new(cause).with_hint(hint))
+    )
 }

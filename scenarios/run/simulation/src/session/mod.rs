@@ -26,6 +26,8 @@ mod etcd_callers;
 mod etcd_http;
 mod etcd_terms;
 mod etcdctl;
+#[doc(hidden)]
+pub mod evidence;
 mod faults;
 pub mod follower;
 mod gauges;
@@ -38,6 +40,7 @@ mod kubectl;
 mod load;
 mod local;
 mod machine;
+mod masking;
 mod node_faults;
 pub mod observer;
 mod overrides;
@@ -76,6 +79,8 @@ mod translate;
 pub mod trials;
 pub mod usage;
 mod volume_faults;
+#[doc(hidden)]
+pub mod waits;
 mod watchdog;
 mod webhooks;
 pub mod workstation;

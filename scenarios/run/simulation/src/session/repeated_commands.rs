@@ -9,6 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_reports::account::{Account, CommandOutput, RepeatedCommand};
 
+use super::evidence::{collect_evidence, hide_lookups};
+use super::masking::{DISTINCTIVE, has_secret, hide_secrets, join_lines, shorten_text};
 use super::process::Program;
 use super::{Exit, Nanos, Session};
 
@@ -16,20 +18,18 @@ const MAX_COMMANDS: usize = 50;
 /// Limits for one command.
 const MAX_RUNS: usize = 5_000;
 const MAX_OUTPUTS: usize = 500;
-/// No figure has room for more of an output, or of a command line. [characters]
-const MAX_TEXT: usize = 200;
-/// A shorter value of a Secret is part of many words by chance, so it counts only as a word of its own. [bytes]
-const DISTINCTIVE: usize = 4;
 /// The exit code after Ctrl-C.
 const INTERRUPTED: i32 = 130;
 
 /// The end of a command, and its result.
 type Run<'a> = (Nanos, &'a Exit);
 
-/// The account of a session with its repeated commands. Without the history of objects it has none, because the values
-/// of Secrets are then unknown.
+/// The account of a session with its evidence and its repeated commands. Only a run with the history of objects has
+/// these commands.
 pub fn complete_account(session: &Session) -> Account {
     let mut account = session.account();
+    account.evidence = collect_evidence(session);
+    hide_lookups(session, &mut account.details.lookups);
     let Some(history) = session.object_history() else { return account };
     let repeated = list_repeated(session);
     if !repeated.is_empty()
@@ -84,7 +84,7 @@ fn describe_command<'a>(
     hidden: &mut Vec<&'a str>,
 ) -> RepeatedCommand {
     let mut command = RepeatedCommand::default();
-    command.line = shorten_text(&hide_secrets(line, secrets));
+    command.line = shorten_text(&hide_secrets(line, secrets.iter().filter(|secret| secret.len() >= DISTINCTIVE)));
 
     let mut previous = None;
     for (at, exit) in runs {
@@ -115,32 +115,4 @@ fn name_hidden<'a>(printed: &'a str, hidden: &mut Vec<&'a str>) -> String {
         hidden.push(printed);
     }
     format!("(hidden {})", place + 1)
-}
-
-fn has_secret(text: &str, secrets: &BTreeSet<String>) -> bool {
-    let is_joined = |letter: Option<char>| letter.is_some_and(char::is_alphanumeric);
-    let mut found = secrets.iter().flat_map(|secret| text.match_indices(secret.as_str()));
-    found.any(|(at, secret)| {
-        let neighbours = [text[..at].chars().next_back(), text[at + secret.len()..].chars().next()];
-        secret.len() >= DISTINCTIVE || !neighbours.into_iter().any(is_joined)
-    })
-}
-
-fn hide_secrets(line: &str, secrets: &BTreeSet<String>) -> String {
-    let mut found = Vec::from_iter(secrets.iter().filter(|it| it.len() >= DISTINCTIVE && line.contains(it.as_str())));
-    // One value may be a part of another.
-    found.shared_sort_by_key(|secret| Reverse(secret.len()));
-    found.into_iter().fold(line.to_owned(), |line, secret| line.replace(secret.as_str(), "(hidden)"))
-}
-
-fn join_lines(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
-}
-
-fn shorten_text(text: &str) -> String {
-    let mut text = join_lines(text);
-    if let Some((end, _)) = text.char_indices().nth(MAX_TEXT) {
-        text.replace_range(end.., "…");
-    }
-    text
 }

@@ -49,7 +49,10 @@ impl Session {
         self.zero = self.world.now();
         self.present = trace::present(&self.world);
         self.recording = Recording::new(self.folder.files.clone());
+        // Running containers may still print the values of earlier Secrets.
+        let secrets = self.observer.secrets.clone();
         self.observer = Observer::new(&self.world, self.zero).with_history(&self.world);
+        self.observer.secrets = secrets;
         self.sampler = Sampler::new(&self.world, self.zero);
         self.states = self.states.is_some().then(|| Box::new(States::new(&self.world, self.zero)));
         let policy = std::mem::take(&mut self.following).judging.policy;

@@ -9,6 +9,7 @@
 
 use std::sync::Arc;
 
+use diagnosis::evidence::LargestKind;
 use wavetank_engine::etcd::AlarmKind;
 use wavetank_engine::kernel::{Duration, Instant, Spread};
 use wavetank_engine::trace::TraceLevel;
@@ -34,6 +35,8 @@ pub struct Sampler {
     leaderships: Vec<Leadership>,
     /// Whether etcd's alarm `NOSPACE` is on; empty if it never was.
     pub(super) etcd_is_full: Steps<bool>,
+    /// What has filled etcd, for each time that the alarm has come on.
+    pub(super) largest_kinds: Vec<LargestKind>,
     /// The sum of DNS queries at the start, and at the end of each sample in which it has grown.
     dns_queries: Vec<(Nanos, u64)>,
     pub(super) usage: Usage,
@@ -138,13 +141,21 @@ const SAMPLES: usize = 1_200;
 /// Limit on stored periods; beyond it, those shorter than a sample are dropped.
 const LEADERSHIPS: usize = 2_000;
 
-/// Adds the state of etcd's alarm `NOSPACE`, as the member with the most entries knows it.
-pub(super) fn note_alarm(steps: &mut Steps<bool>, world: &World, at: Nanos) {
+/// Adds the state of etcd's alarm `NOSPACE`, as the member with the most entries knows it. Returns whether the alarm
+/// has come on.
+pub(super) fn note_alarm(steps: &mut Steps<bool>, world: &World, at: Nanos) -> bool {
     let latest = world.etcd().iter().max_by_key(|member| (member.running(), member.applied_index()));
     let is_on = latest.is_some_and(|member| member.store().members().alarmed(AlarmKind::NoSpace));
-    if is_on || steps.last().is_some() {
+    let was_on = steps.last().is_some_and(|was_on| *was_on);
+    if is_on || was_on {
         steps.set(at, is_on);
     }
+    is_on && !was_on
+}
+
+pub(super) fn find_largest_kind(world: &World, at: Nanos) -> Option<LargestKind> {
+    let (kind, share) = wavetank_engine::world::evidence::find_largest_kind(world)?;
+    Some(LargestKind { at, kind, share })
 }
 
 impl Sampler {
@@ -161,6 +172,7 @@ impl Sampler {
             pending: Vec::new(),
             leaderships: Vec::new(),
             etcd_is_full: Steps::default(),
+            largest_kinds: Vec::new(),
             dns_queries: vec![(0, world.dns_queries())],
             usage: Usage::default(),
         };
@@ -246,7 +258,9 @@ impl Sampler {
         for (maximum, member) in self.pending.iter_mut().zip(members) {
             *maximum = (*maximum).max(member.proposals_pending());
         }
-        note_alarm(&mut self.etcd_is_full, world, self.next_look);
+        if note_alarm(&mut self.etcd_is_full, world, self.next_look) {
+            self.largest_kinds.extend(find_largest_kind(world, self.next_look));
+        }
         // A partitioned leader does not know yet that there is one with a higher term.
         let leading = members.iter().filter(|member| member.running() && member.raft().is_leader());
         let leader = leading.max_by_key(|member| member.raft().term());

@@ -1,8 +1,11 @@
 //! What the cluster shows right after a command has failed. Experiments run in a copy.
 
+use diagnosis::{Link, Problem};
+use references::ObjectId;
 use serde_json::Value;
 use simulation::assumptions::Assumption;
 use simulation::session::Session;
+use simulation::session::waits::Waits;
 use simulation::session::workstation::TerminalId;
 use wavetank_engine::objects::{Kind, json};
 
@@ -16,6 +19,8 @@ const CLIENTS: [&str; 6] = ["curl", "dig", "nc", "nslookup", "ping", "wget"];
 const WITH_VALUE: [&str; 7] = ["-H", "-O", "-X", "-d", "-o", "-u", "--header"];
 /// How programs say that another one is not there.
 const NO_PEER: [&str; 4] = ["connection refused", "could not resolve", "could not translate host", "host not found"];
+/// The kinds of missing objects that a lesson has to create for its pods. A reader's cluster may come with others.
+const OF_LESSONS: [&str; 3] = ["ConfigMap", "PersistentVolumeClaim", "Secret"];
 /// Assumptions that decide what a container does.
 const OF_PROGRAMS: [&str; 5] = ["guessed-program", "image-name", "missing-program", "program-feature", "unknown-image"];
 
@@ -75,7 +80,7 @@ pub(crate) fn observe(
         return failure.of_external_address().map(Sign::Cause);
     }
     if command.contains("kubectl port-forward ") {
-        return failure.of_endpoints(&failure.named_service()?);
+        return failure.of_service(&failure.named_service()?);
     }
     if !command.starts_with("kubectl ") || errors.contains("(NotFound)") {
         return None;
@@ -85,7 +90,8 @@ pub(crate) fn observe(
     let mut pods = failure.objects(Kind::Pod, namespace(command));
     pods.retain(|pod| pod["metadata"]["deletionTimestamp"].is_null() && failure.is_about(pod));
 
-    let of_pod = pods.iter().find_map(|pod| failure.trouble(pod));
+    let waits = Waits::of(session);
+    let of_pod = pods.iter().find_map(|pod| failure.assign_blame(&waits, &waits.diagnose(identify(pod))?));
     let of_program = || failure.of_experiments().or_else(|| failure.of_image(pods.first()?));
     of_pod.or_else(|| failure.of_request()).or_else(|| of_program().map(Sign::Cause))
 }
@@ -118,46 +124,52 @@ impl Observation<'_> {
             || selector(own).is_some_and(|selector| selector.split(',').all(has_label))
     }
 
-    /// Why a pod does not run.
-    fn trouble(&self, pod: &Value) -> Option<Sign> {
-        let who = workload(pod);
-        let status = &pod["status"];
-        if let Some(condition) = list(&status["conditions"]).find(|it| it["reason"] == "Unschedulable") {
+    /// Whose fault a chain is. The first link that shows it decides.
+    fn assign_blame(&self, waits: &Waits<'_>, link: &Link) -> Option<Sign> {
+        let object = &link.object;
+        let fields = waits.find_object(link).map_or(Value::Null, |stored| json::to_json(&stored));
+        let of_next = || link.next.iter().find_map(|next| self.assign_blame(waits, next));
+        let unknown = |text: String| Some(Sign::Cause(Cause::new(Owner::Unknown, text)));
+
+        let sentence = link.write_sentence(&object.namespace);
+        // Failures with the same text are one group, so the text about a pod has neither its name nor its state.
+        let who = workload(&fields);
+        match &link.problem {
+            Problem::Missing if OF_LESSONS.contains(&object.kind.as_str()) => {
+                Some(Sign::NoObject { kind: object.kind.to_lowercase(), name: object.name.clone() })
+            }
+            Problem::SelectsNothing => Some(Sign::Missing(format!("the Service `{}` selects no pod", object.name))),
+            Problem::Refused => Some(Sign::Missing(sentence)),
+            Problem::Field(path) if path == "spec.replicas" => Some(Sign::Missing(sentence)),
+            Problem::ClosedPort { is_assumed: false } => Some(Sign::Cause(Cause::new(Owner::Page, sentence))),
+            // The dropped request may have been that of an earlier command.
+            Problem::Field(_) if object.kind == "NetworkPolicy" && self.only_succeeds_without_policies() => {
+                let cause = Cause::new(Owner::Page, sentence);
+                Some(Sign::Cause(cause.with(Remedy::Fails { command: command_pattern(self.command) })))
+            }
+            // That is a request of the pod's own program, not of the command.
+            Problem::FailedRequest => None,
             // The reader's cluster may have other nodes and volumes.
-            let why = text(&condition["message"]).split(". ").next().unwrap_or_default();
-            let unknown = || {
-                Sign::Cause(Cause::new(
-                    Owner::Unknown,
-                    format!("`{who}` cannot be scheduled in the simulated cluster: {why}"),
-                ))
-            };
-            return Some(super::messages::sign(self.command, why).unwrap_or_else(unknown));
+            Problem::Unschedulable(message) => {
+                let why = message.split_once(". ").map_or(message.as_str(), |(first, _)| first);
+                of_next().or_else(|| unknown(format!("`{who}` cannot be scheduled in the simulated cluster: {why}")))
+            }
+            Problem::CannotStart { reason, .. } => {
+                of_next().or_else(|| unknown(format!("`{who}` waits with {reason}")))
+            }
+            Problem::Exits { code: 0, .. } => unknown(format!("`{who}` waits with CrashLoopBackOff")),
+            Problem::Exits { container, code, .. } => Some(self.blame_exit(&fields, container, *code)),
+            _ => of_next(),
         }
-
-        let mut containers = list(&status["initContainerStatuses"]).chain(list(&status["containerStatuses"]));
-        let container = containers.find(|container| container["ready"] == false)?;
-        let waiting = &container["state"]["waiting"];
-        if waiting["reason"] == "CreateContainerConfigError" {
-            return super::messages::sign(self.command, text(&waiting["message"]));
-        }
-
-        let ended =
-            ["state", "lastState"].into_iter().map(|key| &container[key]["terminated"]).find(|it| it.is_object());
-        let Some(code) = ended.and_then(|ended| ended["exitCode"].as_i64()).filter(|code| *code != 0) else {
-            // A container that exits with code 0 again and again shows its exit during most of the back-off.
-            let exits_again = container["state"]["terminated"].is_object() && container["restartCount"] != 0;
-            let is_looping = exits_again && status["phase"] == "Running";
-            let reason = waiting["reason"].as_str().or(is_looping.then_some("CrashLoopBackOff"))?;
-            let why = format!("`{who}` waits with {reason}");
-            return Some(Sign::Cause(Cause::new(Owner::Unknown, why)));
-        };
-        Some(self.assumed_program(pod).map_or_else(|| self.of_crash(pod, container, code), Sign::Cause))
     }
 
-    /// A simulated program that names an error of its configuration would name it to a reader, too.
-    fn of_crash(&self, pod: &Value, container: &Value, code: i64) -> Sign {
-        let namespace = text(&pod["metadata"]["namespace"]);
-        let logs = format!("kubectl logs {} -n {namespace} -c {}", name(pod), text(&container["name"]));
+    /// A simulated program that names an error of its configuration would name it to a reader, too. That line need not
+    /// be its last one: PostgreSQL ends with the address of its manual.
+    fn blame_exit(&self, pod: &Value, container: &str, code: i64) -> Sign {
+        if let Some(cause) = self.assumed_program(pod) {
+            return Sign::Cause(cause);
+        }
+        let logs = format!("kubectl logs {} -n {} -c {container}", name(pod), identify(pod).namespace);
         let log = self.output_in_copy(&logs).unwrap_or_default();
         let is_error = |line: &&str| ["error", "emerg", "fatal"].iter().any(|it| mentions(&line.to_lowercase(), it));
 
@@ -203,6 +215,10 @@ impl Observation<'_> {
         succeeds(changed) && !succeeds(self.command)
     }
 
+    fn only_succeeds_without_policies(&self) -> bool {
+        self.only_succeeds_as(&format!("kubectl delete networkpolicy -A --all; sleep 1; {}", self.command))
+    }
+
     fn named_service(&self) -> Option<Value> {
         let mut services = self.objects(Kind::Service, namespace(self.command)).into_iter();
         services.find(|service| mentions(self.command, name(service)))
@@ -240,43 +256,12 @@ impl Observation<'_> {
                 format!("the Service `{}` has no port {port}", labels[0]),
             )));
         }
-        self.of_endpoints(service).or_else(|| self.of_policies().map(Sign::Cause))
+        self.of_service(service)
     }
 
-    fn of_endpoints(&self, service: &Value) -> Option<Sign> {
-        let wanted = service["spec"]["selector"].as_object()?;
-        let mut pods = self.objects(Kind::Pod, service["metadata"]["namespace"].as_str());
-        pods.retain(|pod| wanted.iter().all(|(key, value)| pod["metadata"]["labels"][key] == *value));
-        if pods.is_empty() {
-            return Some(Sign::Missing(format!("the Service `{}` selects no pod", name(service))));
-        }
-        let troubles = pods.iter().map(|pod| self.trouble(pod)).collect::<Option<Vec<Sign>>>();
-        self.of_target_port(service, &pods[0]).map(Sign::Cause).or_else(|| troubles?.into_iter().next())
-    }
-
-    /// A declared port alone proves nothing, so the pod's own address has to refuse the Service's port.
-    fn of_target_port(&self, service: &Value, pod: &Value) -> Option<Cause> {
-        let [port] = &service["spec"]["ports"].as_array()?[..] else { return None };
-        let target = port["targetPort"].as_u64()?;
-        let ports = list(&pod["spec"]["containers"]).flat_map(|container| list(&container["ports"]));
-        let declared: Vec<u64> = ports.filter_map(|port| port["containerPort"].as_u64()).collect();
-        let own = declared.first().filter(|_| !declared.contains(&target) && self.assumed_program(pod).is_none())?;
-
-        let answer = self.output_in_copy(&format!("nc -z -w 1 {} {target}", pod["status"]["podIP"].as_str()?));
-        let text = format!("the Service `{}` leads to port {target}, and its pods have {own}", name(service));
-        answer.is_none().then(|| Cause::new(Owner::Page, text))
-    }
-
-    fn of_policies(&self) -> Option<Cause> {
-        self.output_in_copy("kubectl get networkpolicy -A -o name").filter(|names| !names.trim().is_empty())?;
-        if !self.only_succeeds_as(&format!("kubectl delete networkpolicy -A --all; sleep 1; {}", self.command)) {
-            return None;
-        }
-        let cause = Cause::new(
-            Owner::Page,
-            "a NetworkPolicy blocks the request: it succeeds in a copy of the cluster without policies",
-        );
-        Some(cause.with(Remedy::Fails { command: command_pattern(self.command) }))
+    fn of_service(&self, service: &Value) -> Option<Sign> {
+        let waits = Waits::of(self.session);
+        self.assign_blame(&waits, &waits.diagnose(identify(service))?)
     }
 
     /// `None` if the command fails.
@@ -304,6 +289,10 @@ pub(super) fn workload(pod: &Value) -> &str {
     let of_owner = owner["name"].as_str().unwrap_or(name(pod));
     let hash = pod["metadata"]["labels"]["pod-template-hash"].as_str();
     hash.and_then(|hash| of_owner.strip_suffix(hash)?.strip_suffix('-')).unwrap_or(of_owner)
+}
+
+fn identify(object: &Value) -> ObjectId<'_> {
+    ObjectId { kind: text(&object["kind"]), namespace: text(&object["metadata"]["namespace"]), name: name(object) }
 }
 
 pub(super) fn name(object: &Value) -> &str {

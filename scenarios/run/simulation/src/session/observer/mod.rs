@@ -95,6 +95,8 @@ pub struct Observer {
     recorded: Arc<details::Recorded>,
     /// The versions of the objects over time. Forks share the history until one of them changes it.
     history: Option<Arc<wavetank_reports::history::History>>,
+    /// The versions of Secrets, also in a run without that history. The evidence needs them to hide their values.
+    pub(super) secrets: Arc<wavetank_reports::history::History>,
     /// The drains that were observed, by node.
     pub drains: BTreeMap<String, drains::WatchedDrain>,
 }
@@ -192,7 +194,8 @@ impl Observer {
         }
 
         let custom: Vec<Kind> = world.discovery().iter().map(|served| served.kind).collect();
-        for object in DEVICE_KINDS.into_iter().chain(KINDS).chain(custom).flat_map(|kind| world.objects(kind)) {
+        let kinds = DEVICE_KINDS.into_iter().chain(KINDS).chain([Kind::Secret]).chain(custom);
+        for object in kinds.flat_map(|kind| world.objects(kind)) {
             self.written(world, &object);
         }
     }
@@ -225,6 +228,7 @@ impl Observer {
                 self.meter.set_device_object(self.account.end, object.kind(), &object.key(), Some(object));
             }
             Object::Service(service) => self.service_written(service),
+            Object::Secret(_) => self.secret_written(object),
             Object::EndpointSlice(_) => self.slice_changed(object.key(), Some(object)),
             Object::Custom(custom) if custom.kind == Kind::VOLUME_ATTACHMENT => {
                 let content = &custom.content;

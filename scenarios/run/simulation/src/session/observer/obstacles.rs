@@ -162,7 +162,7 @@ pub fn budgets_against(world: &World, pod: &Pod) -> Option<Reason> {
 }
 
 /// From the message of a controller's event `FailedCreate`.
-pub fn not_created(namespace: &str, message: &str) -> Reason {
+pub(super) fn not_created(namespace: &str, message: &str) -> Reason {
     // The beginning names the pod, which differs from try to try.
     let message = message.split_once("is forbidden: ").map_or(message, |(_, why)| why);
     let quota = ["exceeded quota: ", "failed quota: "].iter().find_map(|start| message.strip_prefix(start));

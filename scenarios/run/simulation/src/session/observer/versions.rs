@@ -1,8 +1,9 @@
-//! Keeps the versions of objects for figures. Only a run with a full trace has them.
+//! Keeps the versions of objects for figures. Without a full trace, a run keeps only those of Secrets.
 
 use std::sync::Arc;
 
 use wavetank_engine::World;
+use wavetank_engine::objects::Object;
 use wavetank_engine::trace::TraceLevel;
 use wavetank_reports::history::History;
 
@@ -24,6 +25,15 @@ impl Observer {
             self.history = Some(Arc::new(history));
         }
         self
+    }
+
+    pub(super) fn secret_written(&mut self, object: &Arc<Object>) {
+        let Object::Secret(secret) = &**object else { return };
+        let size = secret.api.data.iter().flatten().map(|(_, value)| value.0.len()).sum();
+        // Only the values are read, so one list of versions serves all Secrets.
+        if size > 0 {
+            Arc::make_mut(&mut self.secrets).write(self.account.end, "", object, size);
+        }
     }
 
     pub(super) fn keep_versions(&mut self, world: &World) {

@@ -13,6 +13,7 @@ use wavetank_engine::container::{Container, Pid, Reader, Reply};
 use wavetank_engine::inside::{CommandId, Place};
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::setup::Setup;
+use wavetank_engine::world::evidence::note_kubectl;
 
 use super::data_flow::Side;
 use super::machine::absolute;
@@ -385,6 +386,16 @@ impl ClientIo<'_> {
         }
 
         let code = exit.code;
+        if let (Caller::Container(place, _), Program::Kubectl(kubectl)) =
+            (client.caller, &self.processes[&process].program)
+        {
+            // Programs often ask whether an object exists.
+            let refusal = kubectl.report.refusals.iter().rfind(|refusal| code != 0 && !refusal.status.is_not_found());
+            if code == 0 || refusal.is_some() {
+                note_kubectl(self.world, &place, refusal.map(|refusal| refusal.status.message.clone()));
+            }
+        }
+
         let stderr = match (client.caller, client.rest) {
             (Caller::Program(request), Some(rest)) if code == 0 => return Some((request, rest)),
             // The output of such a call was held back.

@@ -1,4 +1,4 @@
-//! The troubles of pods, asked about one pod or about all pods of a workload.
+//! The incidents of single pods, asked about one pod or about all pods of a workload.
 
 use go::humanize::counted;
 use objects::Kind;
@@ -8,11 +8,12 @@ use super::chain::is_ready;
 use super::error::NoStory;
 use super::log::{Act, Log, Object, Place};
 use super::owners::Owners;
-use super::states::{State, is_deletion, reached};
-use super::{Question, Story, of_state, text, words};
+use super::states::{State, reached};
+use super::{Question, Story, of_state, waits, words};
+use crate::reading::history::wanted::find_condition;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Trouble {
+pub(super) enum Incident {
     /// A ready pod stops being ready, or is deleted.
     NotReady,
     /// The scheduler finds no node.
@@ -20,44 +21,53 @@ pub(super) enum Trouble {
     Failing,
     /// A kubelet restarts a container.
     Restarted,
+    /// A drain, a kubelet, the scheduler or a taint removes a pod.
+    Evicted,
+    Failed,
 }
 
-impl Trouble {
+impl Incident {
     /// `None` also for the states that a pod has by its own writes.
-    pub fn read(text: &str, kind: Kind) -> Option<Trouble> {
+    pub fn read(text: &str, kind: Kind) -> Option<Incident> {
         let is_workload = words::has_pods(kind) || matches!(kind, Kind::Job | Kind::CronJob);
         match text.to_lowercase().as_str() {
             _ if !is_workload && kind != Kind::Pod => None,
-            "restarted" => Some(Trouble::Restarted),
-            "unschedulable" => Some(Trouble::Unschedulable),
-            "pending" if is_workload => Some(Trouble::Unschedulable),
-            "notready" if is_workload => Some(Trouble::NotReady),
-            "failing" if is_workload => Some(Trouble::Failing),
+            "restarted" | "restart" | "restarts" => Some(Incident::Restarted),
+            "evicted" => Some(Incident::Evicted),
+            "failed" if words::has_pods(kind) || kind == Kind::CronJob => Some(Incident::Failed),
+            "unschedulable" => Some(Incident::Unschedulable),
+            "pending" if is_workload => Some(Incident::Unschedulable),
+            "notready" if is_workload => Some(Incident::NotReady),
+            "failing" if is_workload => Some(Incident::Failing),
             _ => None,
         }
     }
 
     fn as_str(self) -> &'static str {
         match self {
-            Trouble::NotReady => "NotReady",
-            Trouble::Unschedulable => "Unschedulable",
-            Trouble::Failing => "Failing",
-            Trouble::Restarted => "Restarted",
+            Incident::NotReady => "NotReady",
+            Incident::Unschedulable => "Unschedulable",
+            Incident::Failing => "Failing",
+            Incident::Restarted => "Restarted",
+            Incident::Evicted => "Evicted",
+            Incident::Failed => "Failed",
         }
     }
 
     /// The records with which the trouble began, in order.
-    fn list(self, log: &Log<'_>, pods: &[&Object]) -> Vec<Place> {
+    pub fn list(self, log: &Log<'_>, pods: &[&Object]) -> Vec<Place> {
         let mut places = Vec::new();
         for pod in pods {
             match self {
-                Trouble::NotReady => {
+                Incident::NotReady => {
                     places.extend(list_turns(log, pod).iter().filter(|turn| !turn.is_ready).map(|turn| turn.place));
                 }
-                Trouble::Unschedulable => places.extend(&pod.unschedulable),
-                Trouble::Restarted => places.extend(&pod.restarts),
-                Trouble::Failing => {
-                    places.extend(reached(log, pod).iter().filter(|it| it.state == State::Failing).map(|it| it.place));
+                Incident::Unschedulable => places.extend(&pod.unschedulable),
+                Incident::Restarted => places.extend(&pod.restarts),
+                Incident::Evicted => places.extend(list_evictions(log, pod)),
+                Incident::Failing | Incident::Failed => {
+                    let state = if self == Incident::Failed { State::Failed } else { State::Failing };
+                    places.extend(reached(log, pod).iter().filter(|it| it.state == state).map(|it| it.place));
                 }
             }
         }
@@ -82,28 +92,15 @@ impl Trouble {
             return Err(NoStory::new(format!("{times}; count from 1")));
         };
         let mut story = explain_record(log, place, question.all);
+        if self == Incident::Evicted {
+            state.clone_into(&mut story.state);
+        }
+        let mut story = waits::add_chain_of_record(log, story, place);
         if count > 1 {
             story.choices.push(format!("In all, {times}. This is number {nth}; choose another with --nth."));
         }
         Ok(story)
     }
-}
-
-/// Names the troubles that the story of a rollout does not show: those that began after its end.
-pub(super) fn list_later_troubles(log: &Log<'_>, workload: &Object, story: &Story) -> Vec<String> {
-    let pods = list_pods(log, &Owners::new(log), workload);
-    let mut lines = Vec::new();
-    for trouble in [Trouble::NotReady, Trouble::Unschedulable, Trouble::Failing, Trouble::Restarted] {
-        let mut places = trouble.list(log, &pods);
-        // A rollout deletes its last old pod after its last new one is ready.
-        places.retain(|place| !is_deletion(&log.entry(*place).act));
-        if let Some(at) = places.last().map(|last| log.entry(*last).at).filter(|at| *at > story.at) {
-            let state = trouble.as_str();
-            lines
-                .push(format!("Later, at {}, a pod was {state}. Add the state {state} to ask why.", text::instant(at)));
-        }
-    }
-    lines
 }
 
 /// The story of a record about an object, with the state that the record shows.
@@ -113,8 +110,8 @@ pub(super) fn explain_record(log: &Log<'_>, place: Place, all: bool) -> Story {
     let states = reached(log, object);
     let mut states = states.iter().filter(|reached| reached.place == place).map(|reached| reached.state);
     let state = match &entry.act {
-        Act::Schedule(_) => Trouble::Unschedulable.as_str(),
-        Act::Container(_) => Trouble::Restarted.as_str(),
+        Act::Schedule(_) => Incident::Unschedulable.as_str(),
+        Act::Container(_) => Incident::Restarted.as_str(),
         _ if states.clone().any(|state| state == State::Failing) => State::Failing.as_str(),
         _ => states.next_back().unwrap_or(State::Changed).as_str(),
     };
@@ -126,6 +123,23 @@ pub(super) fn explain_record(log: &Log<'_>, place: Place, all: bool) -> Story {
     story
 }
 
+/// The first write in each life of a pod that shows its eviction.
+fn list_evictions(log: &Log<'_>, pod: &Object) -> Vec<Place> {
+    let mut places = Vec::new();
+    let mut was_evicted = false;
+    for (_, version) in log.versions_of(pod).into_iter().flat_map(|versions| versions.each()) {
+        let is_evicted = version.as_ref().is_some_and(|version| {
+            let is_disrupted = find_condition(version, "DisruptionTarget").is_some_and(|it| it["status"] == "True");
+            is_disrupted || version["status"]["reason"] == "Evicted"
+        });
+        if is_evicted && !was_evicted {
+            places.extend(version.and_then(|version| log.find_write(pod, &version)));
+        }
+        was_evicted = is_evicted;
+    }
+    places
+}
+
 /// The pods of a workload, or the pod itself.
 pub(super) fn list_pods<'l>(log: &'l Log<'_>, owners: &Owners, object: &Object) -> Vec<&'l Object> {
     let pods = log.objects().iter().filter(|pod| pod.kind == Kind::Pod);
@@ -135,7 +149,7 @@ pub(super) fn list_pods<'l>(log: &'l Log<'_>, owners: &Owners, object: &Object) 
 /// A write after which a pod counts as ready, or no longer does.
 pub(super) struct Turn {
     pub place: Place,
-    is_ready: bool,
+    pub is_ready: bool,
 }
 
 pub(super) fn list_turns(log: &Log<'_>, pod: &Object) -> Vec<Turn> {

@@ -1,0 +1,148 @@
+//! Asks what an object of a run waits for, at any instant of the run's history.
+
+use diagnosis::{Event, Link, Moment, Outage, Part, Problem, Source};
+use kernel::Duration;
+use objects::selector::Selector;
+use objects::{Key, Labels};
+use protocol::client::Agent;
+use references::{Manifest, ObjectId};
+use serde_json::Value;
+
+use super::facts::{self, Facts};
+use crate::reading::account::{FaultKind, WaitCause};
+use crate::reading::history::{History, Versions};
+
+struct Past<'a> {
+    facts: &'a Facts,
+    history: &'a History,
+    at: u64,
+}
+
+/// `None` if the object is as it should be, or if nothing is known of it. [ns]
+pub(super) fn diagnose(facts: &Facts, object: ObjectId<'_>, at: u64) -> Option<Link> {
+    let at = at.min(facts.end - 1);
+    match find_history(facts, at) {
+        Some(history) => ask(&Past { facts, history, at }, |moment| moment.diagnose(object)),
+        None => read_account(facts, object, at),
+    }
+}
+
+/// What the last request of a healthy object's program has run into, at the end of the run.
+pub(super) fn diagnose_requests(facts: &Facts, object: ObjectId<'_>) -> Option<Link> {
+    let at = facts.end - 1;
+    ask(&Past { facts, history: find_history(facts, at)?, at }, |moment| moment.diagnose_requests(object))
+}
+
+fn find_history(facts: &Facts, at: u64) -> Option<&History> {
+    facts.history.as_deref().filter(|history| history.end_of("Pod") > at)
+}
+
+fn ask(past: &Past<'_>, question: impl FnOnce(&Moment<'_>) -> Option<Link>) -> Option<Link> {
+    let Past { facts, at, .. } = *past;
+    let mut outages = facts.account.list_outages(at);
+    outages.extend(list_exits(facts, at));
+    let moment = Moment {
+        source: past,
+        evidence: &facts.account.evidence,
+        outages,
+        at,
+        clock: facts.calendar_start + Duration::from_nanos(at),
+        is_end: at == facts.end - 1,
+    };
+    question(&moment)
+}
+
+/// The processes that are down without a fault of their own, for example because they have lost their lease.
+fn list_exits(facts: &Facts, at: u64) -> Vec<Outage> {
+    let mut exits = Vec::new();
+    for outage in &facts.outages {
+        if outage.injected || outage.kind != Some(FaultKind::Down) || !super::within(at, outage.period) {
+            continue;
+        }
+        let component = &facts.components[outage.component];
+        let part = match component.part {
+            facts::Part::Process(Agent::Scheduler(_)) => Part::Scheduler,
+            facts::Part::Process(Agent::ControllerManager(_)) => Part::ControllerManager,
+            facts::Part::Process(Agent::ApiServer(_) | Agent::Etcd(_)) => Part::Storage,
+            _ => continue,
+        };
+        let ending = String::from_iter(outage.name_ending().map(|ending| format!(" ({ending})")));
+        exits.push(Outage { subject: component.name.clone(), text: format!("is down{ending}"), parts: vec![part] });
+    }
+    exits
+}
+
+/// Very large runs, runs without a full trace and old runs lack the versions of pods. Their accounts have one link.
+fn read_account(facts: &Facts, object: ObjectId<'_>, at: u64) -> Option<Link> {
+    let workload = facts.account.workloads.iter().find(|workload| workload.subject.to_name().as_id() == object)?;
+    let pods = workload.pods.at(at)?;
+    let mut waits = workload.waits.iter();
+    let waiting = waits.find(|(_, waits)| waits.iter().any(|wait| wait.time_in(at..at + 1) > 0));
+    let refused = workload.refusals.iter().max_by_key(|(_, instants)| instants.last());
+    let reason = waiting.map(|(reason, _)| reason).or(refused.map(|(reason, _)| reason))?;
+    if !pods.is_short() && object.kind != "Pod" {
+        return None;
+    }
+
+    // The message of a probe may have the output of a command, and so the value of a Secret.
+    let why = match reason.cause() {
+        Some(WaitCause::Probe(probe)) => format!("a {} probe fails", probe.name()),
+        _ => reason.to_string(),
+    };
+    let text = if object.kind == "Pod" { format!("is not ready: {why}") } else { format!("lacks a ready pod: {why}") };
+    let state = format!("{} ready", pods.available);
+    Some(Link::new(object, Problem::Field("status".to_owned()), &state, text))
+}
+
+impl Past<'_> {
+    fn list_versions(&self, kind: &str, namespace: &str) -> impl Iterator<Item = &Versions> {
+        let is_known = self.history.end_of(kind) > self.at;
+        let is_wanted = move |it: &&Versions| {
+            is_known && it.kind == kind && (namespace.is_empty() || *it.key.namespace == *namespace)
+        };
+        self.history.objects().filter(is_wanted)
+    }
+}
+
+fn has_labels(object: &Value, selector: &Selector) -> bool {
+    let labels = Manifest(object).get("metadata.labels").entries();
+    selector.matches(&Labels::from_iter(labels.map(|(key, value)| (key.into(), value.text().into()))))
+}
+
+fn is_deleting(object: &Value) -> bool {
+    Manifest(object).get("metadata.deletionTimestamp").is_set()
+}
+
+impl Source for Past<'_> {
+    fn find(&self, object: ObjectId<'_>) -> Option<Value> {
+        let key = Key::new(object.namespace, object.name);
+        self.list_versions(object.kind, "").find(|versions| versions.key == key)?.at(self.at)
+    }
+
+    fn list(&self, kind: &str, namespace: &str, labels: &Selector) -> Vec<Value> {
+        let objects = self.list_versions(kind, namespace).filter_map(|versions| versions.at(self.at));
+        objects.filter(|object| has_labels(object, labels)).collect()
+    }
+
+    fn list_deleting(&self, namespace: &str) -> Vec<Value> {
+        let own = self.history.objects().filter(|versions| *versions.key.namespace == *namespace);
+        own.filter_map(|versions| versions.at(self.at)).filter(is_deleting).collect()
+    }
+
+    fn list_events(&self, object: ObjectId<'_>) -> Vec<Event> {
+        self.facts.events.list(object, self.at)
+    }
+
+    fn list_deleted_pods(&self, namespace: &str, labels: &Selector) -> Vec<Value> {
+        let mut pods = Vec::new();
+        for versions in self.list_versions("Pod", namespace) {
+            let earlier = versions.each().take_while(|(at, _)| *at <= self.at).filter_map(|(_, version)| version);
+            pods.extend(earlier.filter(|pod| !is_deleting(pod) && has_labels(pod, labels)).last());
+        }
+        pods
+    }
+
+    fn is_recorded(&self, object: ObjectId<'_>) -> bool {
+        self.history.is_recorded(object, self.at)
+    }
+}

@@ -1,0 +1,148 @@
+//! Puts what an object waits for before the steps of its story, and tells the story of a trouble of the summary.
+
+use diagnosis::Link;
+use go::humanize::counted;
+use references::ObjectId;
+
+use super::error::NoStory;
+use super::incidents::{Incident, list_pods, list_turns};
+use super::log::{Act, Log, Object, Place};
+use super::owners::Owners;
+use super::states::is_deletion;
+use super::{Question, State, Story};
+use crate::choosing::drawing::{About, Trouble};
+use crate::duration::{SECOND, short};
+use crate::layout::chart::phrases::write_instant;
+
+/// The account has the instant of a write in etcd, and the trace the instant at which an API server learns of it. [ns]
+const LAG: i64 = SECOND as i64 / 20;
+
+pub(super) fn name_object(object: &Object) -> ObjectId<'_> {
+    ObjectId { kind: object.kind.name(), namespace: &object.key.namespace, name: &object.key.name }
+}
+
+/// What an object waits for at an instant, or at the end of the run if that is earlier; with the instant. [ns]
+pub(super) fn diagnose(log: &Log<'_>, object: &Object, at: i64) -> Option<(i64, Link)> {
+    diagnose_name(log, name_object(object), at)
+}
+
+pub(super) fn diagnose_name(log: &Log<'_>, object: ObjectId<'_>, at: i64) -> Option<(i64, Link)> {
+    let run = log.run?;
+    let chain = run.diagnose(object, at.max(0) as u64)?;
+    Some((at.min(run.account().end as i64), chain))
+}
+
+/// What the last request of a healthy object's program has run into.
+pub(super) fn diagnose_requests(log: &Log<'_>, object: &Object) -> Option<(i64, Link)> {
+    let run = log.run?;
+    Some((run.account().end as i64, run.diagnose_requests(name_object(object))?))
+}
+
+impl Story {
+    pub(super) fn with_waits(self, waits: Option<(i64, Link)>) -> Story {
+        let Some((waits_at, chain)) = waits else { return self };
+        // The chain says more than the count of the pods that are not ready.
+        let note = if self.state == State::Progressing.as_str() { String::new() } else { self.note };
+        Story { waits: Some(chain), waits_at, note, ..self }
+    }
+}
+
+/// Adds what the object of a record then waits for, unless that is only its usual start or end.
+pub(super) fn add_chain_of_record(log: &Log<'_>, story: Story, place: Place) -> Story {
+    let entry = log.entry(place);
+    let Some(object) = log.object(entry) else { return story };
+    let mut ends = list_turns(log, object).into_iter().filter(|turn| turn.is_ready).map(|turn| turn.place);
+    let mut writes = object.commits.iter().map(|commit| *commit as Place);
+    let ends = [ends.find(|end| *end > place), writes.find(|it| *it > place && is_deletion(&log.entry(*it).act))];
+    // The status follows a record after a moment. A restart, though, replaces the exit that explains it.
+    let at = match ends.into_iter().flatten().min() {
+        _ if matches!(entry.act, Act::Container(_)) => entry.at,
+        Some(end) => entry.at + ((log.entry(end).at - entry.at) / 2).min(SECOND as i64),
+        None => entry.at + SECOND as i64,
+    };
+    let waits = diagnose(log, object, at).filter(|(_, chain)| chain.has_answer());
+    if waits.is_some() { Story { note: String::new(), ..story.with_waits(waits) } } else { story }
+}
+
+/// The story of the last of some troubles, or of the one that the question chooses; `None` if there are none.
+pub(super) fn choose_trouble(
+    log: &Log<'_>,
+    mut troubles: Vec<&Trouble>,
+    question: &Question<'_>,
+) -> Result<Option<Story>, NoStory> {
+    // A reason such as CrashLoopBackOff belongs to several states, of which the last begins with that reason.
+    let Some(state) = troubles.iter().map(|trouble| trouble.state).max() else { return Ok(None) };
+    troubles.retain(|trouble| trouble.state == state);
+
+    let count = troubles.len();
+    let nth = question.nth.unwrap_or(count);
+    let times = format!("{} was {} {}", troubles[0].stay.subject, troubles[0].stay.state, counted(count, "time"));
+    let Some(trouble) = nth.checked_sub(1).and_then(|place| troubles.get(place)) else {
+        return Err(NoStory::new(format!("{times}; count from 1")));
+    };
+    let mut story = explain_trouble(log, trouble, question.all);
+    if count > 1 {
+        story.choices.push(format!("In all, {times}. This is number {nth}; choose another with --nth."));
+    }
+    Ok(Some(story))
+}
+
+/// The steps to the start of a trouble, after the chain of its middle, or of the end of the run if it lasts.
+pub(super) fn explain_trouble(log: &Log<'_>, trouble: &Trouble, all: bool) -> Story {
+    let stay = &trouble.stay;
+    let start = stay.period.0 as i64;
+    let end = stay.period.1 as i64;
+    let mut story = match &trouble.about {
+        About::Object(object) => Story::new(&format!("{} {}", object.kind, object.name), &object.namespace, ""),
+        _ => Story::new(&stay.subject, "", ""),
+    };
+    trouble.state.name().clone_into(&mut story.state);
+    story.headline = format!("{} was {} {}", stay.subject, stay.state, describe_period(trouble));
+    story.at = start;
+    story.ended = stay.has_ended.then_some(end);
+
+    if let Some(first) = find_first_record(log, trouble) {
+        story = story.with_chain(log, first, all);
+    }
+    let (About::Object(object) | About::Traffic(object)) = &trouble.about else { return story };
+    story.with_waits(diagnose_name(log, object.as_id(), if stay.has_ended { start.midpoint(end) } else { end }))
+}
+
+/// `from 5.745s for 31s`, with what the summary adds in parentheses.
+pub(super) fn describe_period(trouble: &Trouble) -> String {
+    let stay = &trouble.stay;
+    let length = if stay.has_ended { format!("for {}", short(trouble.measure_length())) } else { "on".to_owned() };
+    let detail = String::from_iter(stay.detail.iter().map(|detail| format!(" ({detail})")));
+    format!("from {} {length}{detail}", write_instant(stay.period.0))
+}
+
+/// `None` if no record of the subject has the instant at which its trouble begins.
+fn find_first_record(log: &Log<'_>, trouble: &Trouble) -> Option<Place> {
+    let start = trouble.stay.period.0 as i64;
+    let is_at_start = |place: &Place| (start..start + LAG).contains(&log.entry(*place).at);
+    let landmarks = log.landmarks.iter().copied().filter(is_at_start);
+    let name = match &trouble.about {
+        About::Object(name) => name,
+        // The account may know the start of such a trouble only from its next sample.
+        About::Component(agent) => {
+            let near = log.landmarks.iter().copied().filter(|it| (start - LAG..=start).contains(&log.entry(*it).at));
+            return near.rev().find(|place| log.entry(*place).by.name() == agent.name());
+        }
+        _ => return None,
+    };
+
+    let object = log.objects().iter().find(|object| name_object(object) == name.as_id())?;
+    let pods = list_pods(log, &Owners::new(log), object);
+    let nodes = Vec::from_iter(pods.iter().filter_map(|pod| super::spots::find_node(log, pod, start)));
+    let is_loss_of_power = |place: &Place| match &log.entry(*place).act {
+        Act::FaultBegan(label) => log.faults.get(label, log.setup).nodes_without_power().any(|it| nodes.contains(&it)),
+        _ => false,
+    };
+    let mut places = Vec::from_iter(landmarks.filter(is_loss_of_power));
+    for incident in [Incident::NotReady, Incident::Unschedulable, Incident::Failing] {
+        places.extend(incident.list(log, &pods).into_iter().filter(is_at_start));
+    }
+    // A controller writes the status of its object all the time, so the pods come first.
+    let mut writes = object.commits.iter().map(|commit| *commit as Place);
+    places.into_iter().min().or_else(|| writes.find(is_at_start))
+}
