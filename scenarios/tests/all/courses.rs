@@ -204,6 +204,32 @@ fn a_service_without_pods_is_no_page_error_after_a_command_that_did_not_run() {
 }
 
 #[test]
+fn a_failed_request_is_traced_to_what_its_service_waits_for() {
+    let review = |change: &str, request: &str| {
+        let commands = format!(
+            "kubectl create deployment web --image=nginx:1.27\nkubectl expose deployment web --port=80\n\
+            kubectl run client --image=nginx:1.27\nkubectl wait --for=condition=Ready pod --all\n\
+            {change}\nsleep 5\nkubectl exec client -- curl -f -m 3 {request}"
+        );
+        course("", &[("Steps", &commands)]).run("book")
+    };
+    let deny = |direction: &str| {
+        format!(
+            "kubectl apply -f - <<EOF\napiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\n\
+            metadata: {{name: deny}}\nspec: {{podSelector: {{}}, policyTypes: [{direction}]}}\nEOF"
+        )
+    };
+
+    review("kubectl scale deployment web --replicas=0", "http://web").says("page error: deployment/web would have");
+    review(r#"kubectl patch service web -p '{"spec":{"ports":[{"port":80,"targetPort":81}]}}'"#, "http://web")
+        .says("page error: service/web leads to a closed port");
+    review(&deny("Ingress"), "http://web").says("page error: networkpolicy/deny isolates the server");
+    review(&deny("Egress"), "http://web").says("page error: networkpolicy/deny isolates the client");
+    // Without the policy, this request would fail too.
+    review(&deny("Ingress"), "http://web/missing").says("not known: wavetank found no cause");
+}
+
+#[test]
 fn a_left_out_command_may_change_the_namespace_or_write_a_file() {
     let elsewhere = "kubectl create ns shop\nkubectl create cm a -n shop\nkubectl get cm a";
     for (first, rest) in [

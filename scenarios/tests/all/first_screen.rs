@@ -19,7 +19,7 @@ fn write_workload(kind: &str, name: &str, replicas: u32, pod: &Value) -> String 
 }
 
 #[track_caller]
-fn expect_one_screen(text: &str) {
+pub fn expect_one_screen(text: &str) {
     let lines = Vec::from_iter(text.lines());
     assert!(lines.len() <= 40, "{} lines:\n{text}", lines.len());
     for (place, line) in lines.iter().enumerate() {

@@ -7,7 +7,7 @@ use serde::Serialize;
 use simulation::assumptions::Assumptions;
 use verdict::coverage::{Coverage, Unjudged};
 use verdict::seeds::Recurring;
-use verdict::{Level, Subject};
+use verdict::{Breakage, Broken, Level, Subject};
 use wavetank_reports::series::Chart;
 use what_if::cluster::{Cluster, Fork, Progress};
 use what_if::error::AnswerError;
@@ -21,7 +21,7 @@ use crate::causes::{self, Cause};
 use crate::comparison::Comparison;
 use crate::entries::{self, Entry, Status};
 use crate::notes::{self, NoteEntry};
-use crate::places::Places;
+use crate::places::{Place, Places};
 use crate::plan::{Kind, Scope};
 use crate::planner::Planner;
 use crate::survey::{self, CheckError, Survey, Tried};
@@ -57,6 +57,10 @@ pub struct Check {
     pub interrupted: Option<String>,
     pub seeds: Vec<u64>,
     pub coverage: Coverage,
+    /// What is broken before any failure; with a change, once that is made. It does not count for `level`.
+    pub(crate) broken: Vec<BrokenEntry>,
+    #[serde(skip)]
+    pub(crate) breakage: Breakage,
     pub findings: Vec<Entry>,
     /// Notes on the change.
     pub notes: Vec<NoteEntry>,
@@ -85,6 +89,14 @@ pub struct Check {
     /// A chart of the available pods in the worst failure.
     #[serde(skip)]
     pub timeline: Option<Chart>,
+}
+
+#[derive(Clone, Serialize)]
+pub(crate) struct BrokenEntry {
+    #[serde(flatten)]
+    pub broken: Broken,
+    #[serde(flatten)]
+    pub place: Option<Place>,
 }
 
 /// A check whose findings are known, and whose remedies are yet to be tried.
@@ -186,9 +198,14 @@ impl Check {
 
         let mut findings = entries::of(&survey, change.as_ref(), &coverage, &options.places);
         let unavoidable = findings.extract_if(.., |entry| entry.is_unavoidable()).collect();
+        let mut breakage = survey.find_breakage();
+        let locate = |broken: Broken| BrokenEntry { place: options.places.of(&broken.who, &[]), broken };
+        let broken = breakage.objects.drain(..).map(locate).collect();
+
         let mut touched = Touched::default();
         if let Some(change) = options.change.as_ref().zip(change.as_ref()) {
             touched = Touched::of(change, &survey, &coverage, &options.notes_of_base);
+            touched.answering.retain(|who| !breakage.unreachable.contains_key(who));
             Blame::add_edits(&mut findings, cluster, change, &survey, &options.places)?;
         }
         add_pictures(&mut findings, cluster, options.change.as_ref().map(|sides| &sides.change));
@@ -209,6 +226,8 @@ impl Check {
             interrupted: None,
             seeds: options.seeds.clone(),
             coverage,
+            broken,
+            breakage,
             findings,
             notes: change.iter().flat_map(|change| notes::list(change, &options.places)).collect(),
             warnings: collect_warnings(&survey),

@@ -12,7 +12,7 @@ use simulation::assumptions::Assumptions;
 use simulation::session::Session;
 use verdict::outcome::chart;
 use verdict::seeds::{Recurring, Verdicts};
-use verdict::{AssumedWait, Audience, Finding, Level, Reason, Subject, Verdict};
+use verdict::{AssumedWait, Audience, Breakage, Finding, Level, Reason, Subject, Verdict};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::{self, Key};
 use wavetank_reports::series::Chart;
@@ -224,6 +224,11 @@ impl Survey {
     /// Who would notice a finding about each object.
     pub(crate) fn find_audiences(&self) -> BTreeMap<Subject, Audience> {
         self.failures.first().map(|tried| verdict::find_audiences(&tried.forks[0].session())).unwrap_or_default()
+    }
+
+    /// With the first seed.
+    pub(crate) fn find_breakage(&self) -> Breakage {
+        self.failures.first().map_or_else(Breakage::default, |tried| Breakage::of(&tried.forks[0].session()))
     }
 
     /// Frees the copies of the cluster, once nothing more is asked.

@@ -9,6 +9,7 @@ use addons::network_policy::{Connection, Direction, End, Policies, allows_port};
 use k8s_openapi::api::core::v1::{Container, ServicePort, ServiceSpec};
 use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use wavetank_engine::container::images::Images;
 use wavetank_engine::objects::Pod;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_reports::account::{BrokenLink, Subject};
@@ -17,6 +18,9 @@ use crate::answer::{Answer, Doubt};
 use crate::cluster::{Cluster, is_alias, is_headless};
 use crate::policies::{Party, ask_policies};
 use crate::settings::list_settings;
+
+/// Where admission mounts the token of a ServiceAccount.
+const TOKENS: &str = "/var/run/secrets/";
 
 pub(crate) struct Request<'a> {
     pub client: Party<'a>,
@@ -195,6 +199,37 @@ pub fn find_unshown_port(cluster: &Cluster<'_>, pod: &Pod, port: &ServicePort) -
     let port = resolve_port(pod, port)?;
     let shown = list_shown_ports(cluster, pod);
     (!shown.is_empty() && !shown.contains(&port) && !has_port_in_settings(cluster, pod, port)).then_some(port)
+}
+
+/// Whether all programs of a pod are known, and none listens at the port to which the port of a Service leads.
+pub fn is_known_to_refuse(images: &Images, pod: &Pod, port: &ServicePort) -> bool {
+    let Some(target) = resolve_port(pod, port) else { return false };
+    let refuses = |container| is_known_to_lack(images, container, target);
+    // A pod on the host's network shares its ports with other programs.
+    find_other_protocol(port).is_none() && pod.spec.api.host_network != Some(true) && list_servers(pod).all(refuses)
+}
+
+/// All ports are known of a described image, and of an official image that nothing configures. A port that the manifest
+/// declares or probes is the author's word that the latter has it too.
+fn is_known_to_lack(images: &Images, container: &Container, port: u16) -> bool {
+    let Some(image) = container.image.as_deref() else { return false };
+    let lacks_port = |ports: &[u16]| !ports.is_empty() && !ports.contains(&port);
+    if let Some(server) = images.described_server(image) {
+        return lacks_port(&server.ports);
+    }
+
+    let is_official = !image.trim_start_matches("docker.io/").trim_start_matches("library/").contains('/');
+    let is_configured = container.command.is_some()
+        || container.args.is_some()
+        || container.env.is_some()
+        || container.env_from.is_some()
+        || container.lifecycle.as_ref().is_some_and(|hooks| hooks.post_start.is_some())
+        || container.volume_mounts.iter().flatten().any(|mount| !mount.mount_path.starts_with(TOKENS));
+    is_official
+        && !is_configured
+        && list_declared_ports(container).chain(list_probed_ports(container)).all(|shown| shown != port)
+        && images.outline(image).is_some_and(|outline| !outline.sketched)
+        && images.find(image).is_some_and(|known| lacks_port(&known.ports))
 }
 
 /// Whether nothing shows where a pod listens, so that a port is neither known to be open nor to be closed.

@@ -28,7 +28,7 @@ pub use references::routes::GATEWAY_API;
 pub use self::answer::{Answer, Doubt};
 pub use self::cluster::{Cluster, Objects, is_headless, list_kinds, list_objects};
 pub use self::comparison::{Comparison, Regression, Revision, UnresolvedEdit, Withdrawal, compare_revisions};
-pub use self::follow::find_unshown_port;
+pub use self::follow::{find_unshown_port, is_known_to_refuse};
 pub use self::path::{Client, Destination, Evidence, Mention, Path};
 pub use self::routes::{is_binding, is_route, list_route_backends};
 pub use self::search::find_paths;

@@ -145,7 +145,9 @@ fn a_wait_says_what_would_help() {
     let mut errors = String::new();
     for steps in include_str!("waits.txt").lines() {
         let stderr = folder.script(&format!("{WEB}{steps}")).ends(2).stderr;
-        for line in stderr.lines().filter(|line| line.starts_with("error") || line.contains("help:")) {
+        let message = stderr.lines().skip_while(|line| !line.starts_with("error"));
+        let message = message.take_while(|line| !line.contains('╭'));
+        for line in message.chain(stderr.lines().filter(|line| line.contains("help:"))) {
             errors += &format!("{line}\n");
         }
     }

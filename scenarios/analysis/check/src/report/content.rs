@@ -6,7 +6,7 @@ use verdict::Level;
 use verdict::text::names;
 
 use super::blocks::{Block, Content, Medium, Section, Urgency};
-use super::{brief, caveats, gaps, headline, items, overview, screen, tables, words};
+use super::{brief, broken, caveats, gaps, headline, items, overview, screen, tables, words};
 use crate::check::Check;
 use crate::entries::{Entry, Status};
 use crate::review::Review;
@@ -83,7 +83,12 @@ fn compose_screen(review: &Review) -> Vec<Block> {
     let assumed = Section::new("Assumed", Caveat, usize::MAX, Lines(caveats::list_assumptions(check)));
     let in_details = caveats::group_assumptions(check).iter().map(|group| group.lines.len()).sum();
     sections.push(Section { least: 1, in_details, ..assumed });
-    screen::fit_sections(begin_report(check, list_first_lines(review, check, false)), sections)
+
+    let mut beginning = begin_report(check, list_first_lines(review, check, false));
+    if check.change.is_none() {
+        beginning.extend(broken::lay_out_for_screen(check));
+    }
+    screen::fit_sections(beginning, sections)
 }
 
 /// Only what is about the change, for a reviewer. The other media have the rest of the cluster too.
@@ -157,9 +162,8 @@ fn list_blamed_lines(check: &Check) -> BTreeSet<(&'static str, Option<String>)> 
 
 fn begin_report(check: &Check, mut lines: Vec<String>) -> Vec<Block> {
     let mut first = headline::state_verdict(check);
-    if let Some(interrupted) = &check.interrupted {
-        lines.insert(0, first);
-        first = interrupted.clone();
+    for more_urgent in broken::state_headline(check).into_iter().chain(check.interrupted.clone()) {
+        lines.insert(0, std::mem::replace(&mut first, more_urgent));
     }
     vec![Block::Headline(first), Block::Content(Content::Lines(lines))]
 }
@@ -208,7 +212,11 @@ fn list_sections(review: &Review, check: &Check, medium: Medium, charts: Charts)
     use Urgency::{Answer, Caveat, Detail};
 
     let mut sections = list_differences(check, false);
-    if check.change.is_none() {
+    if check.change.is_some() {
+        let title = format!("{}, with the change", broken::TITLE);
+        sections.push(Section::new(&title, Caveat, ROWS, Lines(broken::list_lines(check))));
+    } else {
+        sections.push(Section::new(broken::TITLE, Answer, ROWS, Lines(broken::list_lines(check))));
         sections.push(Section::new(HARM, Answer, ROWS, Table(tables::tabulate_harm(check))));
         let examples = match medium {
             Medium::Screen | Medium::Comment => 1,
@@ -249,17 +257,7 @@ fn is_first(review: &Review, check: &Check) -> bool {
 }
 
 fn list_warnings(check: &Check) -> Vec<String> {
-    describe_short_of_pods(check).into_iter().chain(&check.warnings - &check.touched.warnings).collect()
-}
-
-fn describe_short_of_pods(check: &Check) -> Option<String> {
-    let is_listed = |entry: &&Entry| entry.level.is_none() || check.change.is_some() && entry.status == Status::Open;
-    let listed = BTreeSet::from_iter(check.findings.iter().filter(is_listed).map(|entry| &entry.who));
-    let verdict = &check.survey.failures.first()?.verdict;
-    let short = names(verdict.short_before.iter().filter(|who| !listed.contains(who)));
-    let why = verdict.short_reasons.iter().find(|(who, _)| !listed.contains(who));
-    let why = why.map(|(who, reason)| format!("; {who}: {}", reason.brief())).unwrap_or_default();
-    (!short.is_empty()).then(|| format!("{short} lacked pods already{why}"))
+    check.warnings.difference(&check.touched.warnings).cloned().collect()
 }
 
 fn list_accepted(check: &Check) -> Vec<String> {

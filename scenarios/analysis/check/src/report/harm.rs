@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use verdict::outcome::range::Range;
 use verdict::text::what;
-use verdict::{Effect, Exposure, Finding, FindingName, Level, Subject};
+use verdict::{Breakage, Certainty, Effect, Exposure, Finding, FindingName, Level, Subject};
 
 use super::blocks::{Cell, Shade};
 use crate::entries::Entry;
@@ -68,6 +68,22 @@ impl<'a> Worst<'a> {
         // These trials look only for an outage.
         let word = if matches!(kind, Kind::MassDrain | Kind::Crowding) { "stays up" } else { "fine" };
         Cell::shaded(word, Shade::Fine)
+    }
+
+    /// The same, but without a claim about requests that fail before any failure. The row may be named after `service`.
+    pub fn to_checked_cell(&self, who: &Subject, service: Option<&Subject>, kind: Kind, breakage: &Breakage) -> Cell {
+        let cell = self.to_cell(who, kind);
+        let effect = self.find(who, kind).map(|finding| &finding.effect);
+        let is_fine = effect.is_none() && cell.shade == Some(Shade::Fine);
+        let has_share = is_fine || matches!(effect, Some(Effect::LosesRequests { .. }));
+        match service.into_iter().chain([who]).filter_map(|it| breakage.unreachable.get(it)).min() {
+            Some(Certainty::Certain) if has_share || effect == Some(&Effect::Down) => {
+                Cell::shaded("down already", Shade::Longer)
+            }
+            Some(Certainty::Assumed) if has_share => Cell::shaded("may be down", Shade::Unknown),
+            _ if is_fine && breakage.unselected.contains(who) => Cell::shaded("stays up", Shade::Fine),
+            _ => cell,
+        }
     }
 }
 

@@ -9,6 +9,8 @@ use super::terminal::write_screen;
 const CLOSING: usize = 3;
 /// Limits on a table before the findings. A terminal shows it while the remedies are still being tried. [lines]
 const MAX_TABLE: usize = 11;
+/// What a table leaves for the lists after it, however long the beginning is. [lines]
+const MIN_LISTS: usize = 13;
 
 /// Takes something out of the sections, and returns whether there was anything.
 type Cut = fn(&mut [Section]) -> bool;
@@ -16,10 +18,12 @@ type Cut = fn(&mut [Section]) -> bool;
 pub(super) fn fit_sections(beginning: Vec<Block>, mut sections: Vec<Section>) -> Vec<Block> {
     sections.retain(|section| !section.lay_out(Medium::Screen).is_empty());
     leave_out_headline(&beginning, &mut sections);
+    let room = (LINES - CLOSING).saturating_sub(write_screen(&beginning).lines().count());
+    let max_table = MAX_TABLE.min(room.saturating_sub(MIN_LISTS));
     for section in &mut sections {
         section.content.shorten();
         section.first = section.first.min(section.content.count());
-        while matches!(section.content, Content::Table(_)) && section.first > 1 && measure(section) > MAX_TABLE {
+        while matches!(section.content, Content::Table(_)) && section.first > 1 && measure(section) > max_table {
             section.first -= 1;
         }
     }
@@ -33,7 +37,6 @@ pub(super) fn fit_sections(beginning: Vec<Block>, mut sections: Vec<Section>) ->
         |all| shorten_longest(all, Urgency::Answer, 1),
         leave_out_last_answer,
     ];
-    let room = (LINES - CLOSING).saturating_sub(write_screen(&beginning).lines().count());
     for cut in cuts {
         while sections.iter().map(measure).sum::<usize>() > room && cut(&mut sections) {}
     }

@@ -117,7 +117,8 @@ fn tabulate_entries<'a>(check: &'a Check, entries: &[&'a Entry], firsts: &[&'a E
         let workload = Some(first.who.to_string()).filter(|workload| *workload != address);
         let detail = Vec::from_iter(workload.into_iter().chain(name_callers(first))).join(", ");
 
-        let cells = kinds.iter().map(|kind| worst.to_cell(&first.who, *kind));
+        let service = first.audience.services.iter().find(|service| service.to_string() == address);
+        let cells = kinds.iter().map(|kind| worst.to_checked_cell(&first.who, service, *kind, &check.breakage));
         let further = further.get(&first.who).into_iter().flatten().filter(|meaning| **meaning != first.meaning);
         let text = Vec::from_iter([first.meaning].into_iter().chain(further.copied())).join("; ");
         let has_other_causes = text != first.meaning;
@@ -194,7 +195,7 @@ pub(super) fn tabulate_workloads(check: &Check) -> Table {
     let unjudged = BTreeSet::from_iter(check.coverage.not_judged.iter().map(|one| &one.who));
     let to_cell = |who: &Subject, kind: Kind| match worst.find(who, kind) {
         None if unjudged.contains(who) => Cell::shaded("not judged", Shade::Unknown),
-        _ => worst.to_cell(who, kind),
+        _ => worst.to_checked_cell(who, None, kind, &check.breakage),
     };
 
     let has_finding = |kind: Kind| check.workloads.iter().any(|who| worst.find(who, kind).is_some());

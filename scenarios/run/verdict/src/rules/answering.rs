@@ -43,6 +43,6 @@ pub fn find_answering(session: &Session) -> BTreeMap<Subject, bool> {
 }
 
 /// A simulated program that is not known answers at any port. That is no evidence if its pod shows other ports.
-fn arrives(path: &Path) -> bool {
+pub(super) fn arrives(path: &Path) -> bool {
     path.works() && !path.broken.iter().any(|link| matches!(link, BrokenLink::ClosedPort { .. }))
 }

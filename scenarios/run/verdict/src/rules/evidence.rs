@@ -69,7 +69,7 @@ fn lacks_evidence(inventory: &Inventory, Finding { who, effect, .. }: &Finding) 
     is_about_start && was_wanted && is_changed(inventory, who) && !has_run(inventory, who)
 }
 
-fn is_saved_cluster(inventory: &Inventory) -> bool {
+pub(super) fn is_saved_cluster(inventory: &Inventory) -> bool {
     !inventory.session.world().setup().objects.is_empty()
 }
 

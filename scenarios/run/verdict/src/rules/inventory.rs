@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use k8s_openapi::api::core::v1::Service;
+use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use simulation::policy::{Annotated, Stated, pattern};
 use simulation::session::Session;
@@ -197,4 +197,12 @@ pub(super) fn selector(object: &Object) -> Option<Selector> {
     }
     let wanted = labels::from_api(object.as_resource::<Service>()?.api.spec.as_ref()?.selector.as_ref());
     (!wanted.is_empty()).then(|| Selector::from_labels(&wanted))
+}
+
+pub(super) fn read_spec(service: &Object) -> Option<&ServiceSpec> {
+    service.as_resource::<Service>()?.api.spec.as_ref()
+}
+
+pub(super) fn list_ports(service: &Object) -> &[ServicePort] {
+    read_spec(service).and_then(|spec| spec.ports.as_deref()).unwrap_or(&[])
 }

@@ -17,11 +17,13 @@
 //! * `evidence` – what was not judged; `acceptance` – applies the team's exceptions.
 //! * `audiences` – who would notice a finding, for the order of a report.
 //! * `standards` – which workloads are judged alike; `answering` – which objects answer requests before any failure.
+//! * `breakage` – what is broken before any failure, and why.
 
 mod acceptance;
 mod answering;
 mod audiences;
 mod autoscalers;
+mod breakage;
 mod change;
 mod data;
 mod empty_dirs;
@@ -67,6 +69,7 @@ use wavetank_reports::account::{Reason, Subject};
 use self::acceptance::Acceptance;
 pub use self::answering::find_answering;
 pub use self::audiences::{Audience, Exposure, find_audiences};
+pub use self::breakage::{Breakage, Broken, Certainty};
 pub use self::init_containers::AssumedWait;
 use self::inventory::Inventory;
 pub use self::lost_requests::{WeakPorts, describe_port, list_served_ports};

@@ -12,7 +12,8 @@ use simulation::findings::Note;
 use wavetank_engine::objects::{Kind, Object};
 use wavetank_reports::account::BrokenLink;
 
-use self::levels::{Judge, Judgement, may_be_made_elsewhere};
+pub(super) use self::levels::may_be_made_elsewhere;
+use self::levels::{Judge, Judgement};
 use super::inventory::Inventory;
 use super::{Effect, Finding, FindingName, Level, Reason, Subject, rollout};
 

@@ -97,7 +97,7 @@ fn selects(group: &Group, pod: &Pod) -> bool {
 }
 
 /// Whether it selects no pod, nor would if all workloads had some.
-fn selects_nothing(inventory: &Inventory, group: &Group) -> bool {
+pub(super) fn selects_nothing(inventory: &Inventory, group: &Group) -> bool {
     !group.has_pods && !inventory.idle_templates(&group.who.namespace).iter().any(|it| group.selector.matches(it))
 }
 

@@ -8,13 +8,14 @@ use std::collections::BTreeMap;
 use addons::entrances::{EntranceKind, EntrancePort, Failure, Share, TARGET_WEIGHT, Targets};
 use addons::traffic::results::LossCause;
 use objects::pod_workload::Workload;
+use request_paths::is_known_to_refuse;
 use simulation::session::Nanos;
 use simulation::session::trials::TrialTargets;
 use wavetank_engine::kernel::Instant;
-use wavetank_engine::objects::Kind;
+use wavetank_engine::objects::{Kind, Object, Pod};
 
 use super::Subject;
-use super::inventory::{Group, Inventory};
+use super::inventory::{Group, Inventory, list_ports, selector};
 use super::periods::Periods;
 
 /// The requests to one port of a Service through one entrance.
@@ -51,7 +52,28 @@ pub(super) fn read_courses<'a>(inventory: &Inventory<'a>, service: &Group<'a>) -
         return Vec::new();
     }
     let all = session.world().list_entrances(&service.object.key());
-    all.iter().filter_map(|targets| read_course(inventory, service, targets)).collect()
+    let open = all.iter().filter(|targets| !has_always_refused(inventory, service, targets.port.number));
+    open.filter_map(|targets| read_course(inventory, service, targets)).collect()
+}
+
+/// The engine trusts the programs of manifests to answer at every port, even an unchanged nginx. Its shares say nothing
+/// about a port that the pods are known to refuse, both at the start and at the end.
+fn has_always_refused(inventory: &Inventory, service: &Group, number: i32) -> bool {
+    let before = inventory.causes.before;
+    let images = &inventory.session.world().setup().kubelet.images;
+    let refuses = |object: &Object, pod: &Pod| {
+        list_ports(object).iter().any(|port| port.port == number && is_known_to_refuse(images, pod, port))
+    };
+    if !service.members.iter().all(|who| inventory.pods[*who].iter().all(|pod| refuses(&service.object, pod))) {
+        return false;
+    }
+
+    let Some(original) = before.originals.get(&(Kind::Service, service.who.key())) else { return true };
+    let selector = selector(original);
+    let nearby = before.pods.iter().filter(|(who, _)| who.namespace == service.who.namespace);
+    let pods = nearby.flat_map(|(_, pods)| pods).filter_map(|pod| pod.as_pod());
+    pods.filter(|pod| selector.as_ref().is_some_and(|it| it.matches(&pod.meta.labels)))
+        .all(|pod| refuses(original, pod))
 }
 
 fn read_course<'a>(inventory: &Inventory<'a>, service: &Group<'a>, targets: &'a Targets) -> Option<Course<'a>> {

@@ -184,7 +184,7 @@ fn is_guess(path: &Path, link: &BrokenLink) -> bool {
 }
 
 /// Whether a chart that is not rendered or an operator may create a Service, or its namespace is in other files.
-pub(super) fn may_be_made_elsewhere(inventory: &Inventory, service: &Subject) -> bool {
+pub(in crate::rules) fn may_be_made_elsewhere(inventory: &Inventory, service: &Subject) -> bool {
     let judging = inventory.session.judging();
     let mut unjudged = judging.unjudged.iter().chain(&judging.change.unjudged);
     let mut nearby = inventory.followed.keys().filter(|who| who.namespace == service.namespace).peekable();

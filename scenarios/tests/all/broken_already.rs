@@ -1,0 +1,150 @@
+//! `wavetank check` begins with what is broken before any failure.
+
+use serde_json::{Value, json};
+
+use crate::first_screen::expect_one_screen;
+use crate::folder::Folder;
+
+/// Three pods that declare port 80, their Service, and an Ingress.
+fn make_application(name: &str, image: &str) -> [Value; 3] {
+    let labels = json!({"app": name});
+    let container = json!({"name": "main", "image": image, "ports": [{"containerPort": 80}]});
+    let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
+    let backend = json!({"service": {"name": name, "port": {"number": 80}}});
+    let paths = json!([{"path": "/", "pathType": "Prefix", "backend": backend}]);
+    [
+        json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name},
+            "spec": {"replicas": 3, "selector": {"matchLabels": labels}, "template": template}}),
+        json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
+            "spec": {"selector": labels, "ports": [{"name": "http", "port": 80}]}}),
+        json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": name},
+            "spec": {"rules": [{"host": format!("{name}.example.com"), "http": {"paths": paths}}]}}),
+    ]
+}
+
+fn to_yaml(objects: &[Value]) -> String {
+    String::from_iter(objects.iter().map(|object| format!("---\n{object}\n")))
+}
+
+/// The screen up to its causes. Nothing here may fail the usual gate.
+#[track_caller]
+fn check(folder: &Folder, objects: &[Value]) -> String {
+    folder.write("all.yaml", &to_yaml(objects));
+    let screen = folder.run("check all.yaml --only node,drain --no-remedies --fail-on blocked").ends(0).stdout;
+    expect_one_screen(&screen);
+    let end = screen.find("\nCauses and remedies").or(screen.find("\nAssumed")).expect("a screen has assumptions");
+    screen[..end].to_owned()
+}
+
+fn read_report(folder: &Folder) -> Value {
+    serde_json::from_str(&folder.read("out/check/check.json")).unwrap()
+}
+
+#[test]
+fn no_request_is_served_through_a_port_that_the_program_is_known_to_lack() {
+    let folder = Folder::outside_of_repositories();
+    let mut objects = make_application("shop", "nginx:1.27");
+    objects[1]["spec"]["ports"][0]["targetPort"] = 8080.into();
+    insta::assert_snapshot!(check(&folder, &objects));
+
+    let report = read_report(&folder);
+    assert_eq!(report["broken"][0]["certainty"], "certain");
+    assert!(!report["failures"].to_string().contains("loses-requests"), "{report:#}");
+    for file in ["check.txt", "check.md", "check.html", "check.sarif"] {
+        assert!(folder.read(&format!("out/check/{file}")).contains("Broken already: "), "{file}");
+    }
+    assert!(folder.read("out/check/check.svg").contains("down already"));
+}
+
+#[test]
+fn the_port_of_an_unknown_program_is_only_doubted() {
+    let folder = Folder::outside_of_repositories();
+    let mut objects = make_application("shop", "example.com/shop:1");
+    objects[1]["spec"]["ports"][0]["targetPort"] = 8080.into();
+    insta::assert_snapshot!(check(&folder, &objects));
+}
+
+#[test]
+fn a_wrong_second_port_leaves_the_first_one_working() {
+    let folder = Folder::outside_of_repositories();
+    let mut objects = make_application("shop", "nginx:1.27");
+    objects[1]["spec"]["ports"] = json!([{"name": "http", "port": 80}, {"name": "admin", "port": 81}]);
+    insta::assert_snapshot!(check(&folder, &objects));
+}
+
+#[test]
+fn the_pods_of_a_selector_may_be_in_other_files() {
+    let folder = Folder::outside_of_repositories();
+    let mut objects = make_application("shop", "nginx:1.27");
+    objects[1]["spec"]["selector"]["app"] = "store".into();
+    insta::assert_snapshot!(check(&folder, &objects));
+    assert!(!folder.read("out/check/check.txt").contains(" fine"));
+}
+
+#[test]
+fn a_load_balancer_without_an_address_and_a_workload_without_replicas_are_not_broken() {
+    let folder = Folder::outside_of_repositories();
+    let mut shop = make_application("shop", "nginx:1.27");
+    shop[1]["spec"]["type"] = "LoadBalancer".into();
+    let mut idle = make_application("idle", "nginx:1.27");
+    idle[0]["spec"]["replicas"] = 0.into();
+    check(&folder, &[shop, idle].concat());
+    assert_eq!(read_report(&folder)["broken"], json!([]));
+}
+
+#[test]
+fn many_broken_objects_fit_the_screen() {
+    let folder = Folder::outside_of_repositories();
+    let mut all = Vec::new();
+    for number in 1..=9 {
+        let mut objects = make_application(&format!("a-shop-with-a-rather-long-name-{number}"), "nginx:1.27");
+        match number % 3 {
+            0 => objects[0]["spec"]["template"]["spec"]["containers"][0]["image"] = "NGINX".into(),
+            1 => objects[1]["spec"]["ports"][0]["targetPort"] = "web".into(),
+            _ => objects[2]["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"]["port"]["number"] = 8.into(),
+        }
+        all.extend(objects);
+    }
+    folder.write("all.yaml", &to_yaml(&all));
+    let screen = folder.run("check all.yaml --only node,drain --no-remedies").ends(0).stdout;
+    expect_one_screen(&screen);
+    insta::assert_snapshot!(screen);
+}
+
+#[test]
+fn the_repair_of_a_port_passes_the_gate_and_its_revert_fails() {
+    let folder = Folder::outside_of_repositories();
+    let mut objects = make_application("shop", "nginx:1.27");
+    folder.write("right/all.yaml", &to_yaml(&objects));
+    objects[1]["spec"]["ports"][0]["targetPort"] = 8080.into();
+    folder.write("wrong/all.yaml", &to_yaml(&objects));
+
+    folder.run("check right --base wrong --no-remedies --fail-on degraded").ends(0);
+    folder.run("check wrong --base right --no-remedies --fail-on outage").ends(1);
+    assert!(folder.read("out/check/check.txt").contains("Broken before any failure, with the change"));
+}
+
+#[test]
+fn a_saved_cluster_begins_with_its_unhealthy_workloads() {
+    let script = r#"cluster(#{ nodes: 3 });
+        for name in ["good", "huge", "unset"] { kubectl(`create deployment ${name} --image nginx:1.27 --replicas 0`); }
+        kubectl("set resources deployment/huge --requests cpu=100");
+        let container = #{ name: "nginx", envFrom: [#{ configMapRef: #{ name: "settings" } }] };
+        let patch = #{ spec: #{ template: #{ spec: #{ containers: [container] } } } };
+        kubectl(`patch deployment unset -p '${patch.to_json()}'`);
+        kubectl("scale deployment good huge unset --replicas 2");
+        kubectl("expose deployment unset --port 80");
+        kubectl("create deployment exits --image busybox -- sh -c 'exit 3'");
+        run_for("3m");
+        print(`SAVED${parse_json(kubectl("get all,nodes,configmaps,pdb -o json").stdout).to_json()}`);"#;
+    let folder = Folder::outside_of_repositories();
+    folder.write("save.rhai", script);
+    let printed = folder.run("run save.rhai --format transcript").ends(0).stdout;
+    let saved = printed.lines().find_map(|line| line.split_once("SAVED")).expect("the script prints the dump").1;
+    folder.write("cluster.json", saved);
+
+    let screen = folder.run("check cluster.json --only drain --no-remedies").ends(0).stdout;
+    expect_one_screen(&screen);
+    let details = folder.read("out/check/check.txt");
+    insta::assert_snapshot!(Vec::from_iter(details.split("\n\n").take(2)).join("\n\n"));
+}
