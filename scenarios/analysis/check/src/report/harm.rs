@@ -76,7 +76,7 @@ impl<'a> Worst<'a> {
         let effect = self.find(who, kind).map(|finding| &finding.effect);
         let is_fine = effect.is_none() && cell.shade == Some(Shade::Fine);
         let has_share = is_fine || matches!(effect, Some(Effect::LosesRequests { .. }));
-        match service.into_iter().chain([who]).filter_map(|it| breakage.unreachable.get(it)).min() {
+        match breakage.find_unreachable(who, service) {
             Some(Certainty::Certain) if has_share || effect == Some(&Effect::Down) => {
                 Cell::shaded("down already", Shade::Longer)
             }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use verdict::text::{names, what};
-use verdict::{Exposure, Level, Subject};
+use verdict::{Certainty, Exposure, Level, Subject};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_reports::Align;
 
@@ -120,7 +120,11 @@ fn tabulate_entries<'a>(check: &'a Check, entries: &[&'a Entry], firsts: &[&'a E
         let service = first.audience.services.iter().find(|service| service.to_string() == address);
         let cells = kinds.iter().map(|kind| worst.to_checked_cell(&first.who, service, *kind, &check.breakage));
         let further = further.get(&first.who).into_iter().flatten().filter(|meaning| **meaning != first.meaning);
-        let text = Vec::from_iter([first.meaning].into_iter().chain(further.copied())).join("; ");
+        let earlier = check.breakage.find_unreachable(&first.who, service).map(|certainty| match certainty {
+            Certainty::Certain => "requests fail before any failure",
+            Certainty::Assumed => "requests may fail before any failure",
+        });
+        let text = Vec::from_iter(earlier.into_iter().chain([first.meaning]).chain(further.copied())).join("; ");
         let has_other_causes = text != first.meaning;
         let reason = Cell { text, detail: summarize_remedy(first, has_other_causes), ..Cell::default() };
         [Cell { text: address, detail, ..Cell::default() }].into_iter().chain(cells).chain([reason]).collect()

@@ -96,6 +96,11 @@ impl Breakage {
             objects: search.objects,
         }
     }
+
+    /// Whether no request reaches a workload, or none that is sent to this one of its Services.
+    pub fn find_unreachable(&self, who: &Subject, service: Option<&Subject>) -> Option<Certainty> {
+        service.into_iter().chain([who]).filter_map(|it| self.unreachable.get(it).copied()).min()
+    }
 }
 
 impl Search<'_> {
