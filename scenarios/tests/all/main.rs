@@ -112,7 +112,6 @@ mod site_text;
 mod sleeping_controllers;
 mod snapshots;
 mod spellings;
-mod stated_causes;
 mod stored_account;
 mod streams;
 mod student_edits;

@@ -28,7 +28,7 @@ pub use self::facts::Observer;
 use self::figure::{Description, Extras, Run, Sheet, View};
 use self::frame::Frame;
 pub(crate) use self::summary::{About, Trouble, TroubleState};
-use self::summary::{Statement, Summary, ending};
+use self::summary::{Summary, ending};
 use crate::layout::chart::{draw, model};
 use crate::layout::series::Panel;
 use crate::layout::timeline::Mark;
@@ -149,12 +149,6 @@ impl ChartData {
 
     pub(crate) fn find_history(&self) -> Option<&History> {
         self.facts.history.as_deref()
-    }
-
-    /// Every cause that the summary of some period of the run may state.
-    #[doc(hidden)]
-    pub fn list_causes(&self) -> Vec<String> {
-        summary::list_causes(&self.facts).iter().map(Statement::write_with_instant).collect()
     }
 
     /// The instant at which the chart of the whole run begins: after its set-up. [ns]

@@ -12,7 +12,6 @@
 //! * `waits` – what an object waits for, and the troubles of the summary.
 //! * `components` – finds a component by its name; `outages` – its outages; `bursts` – lost requests.
 //! * `spots` – the record behind each bar of a chart.
-//! * `origins` – the command or fault at which a chain begins, for summaries.
 //! * `scope` – the records about one object.
 //! * `differences` – where two runs part; `owners` – which object belongs to which.
 //! * `words`, `wait_words` – sentences. `text`, `mermaid`, `waterfall` – the outputs.
@@ -28,7 +27,6 @@ mod fold;
 mod incidents;
 mod log;
 mod mermaid;
-pub(crate) mod origins;
 mod outages;
 mod outcomes;
 mod owners;

@@ -158,7 +158,7 @@ fn write_resilience(report: &verdict::resilience::Resilience, summary: &[String]
     let mut tables = verdict::resilience::text(report);
     if report.faults.len() > 1 {
         tables += "\nAssumed: the first sign and the first missing pod after a fault come from that fault.\n\
-                   They may come from another fault. Only \"led to\" states a recorded cause.\n";
+                   They may come from another fault. `wavetank why` tests that by running without each fault.\n";
     }
     if summary.is_empty() { tables } else { format!("{tables}\nWHAT HAPPENED\n{}\n", summary.join("\n")) }
 }

@@ -19,12 +19,6 @@ impl Facts {
         Vec::from_iter(paths)
     }
 
-    pub fn changes_more_than_metadata(&self, command: &Command) -> bool {
-        let is_more =
-            |write: &Write| self.list_changed_fields(command, write).iter().any(|it| !it.starts_with("metadata."));
-        command.writes.iter().any(|write| write.creates || write.deletes || is_more(write))
-    }
-
     /// The object before and after a write.
     fn find_versions(&self, command: &Command, write: &Write) -> Option<[Value; 2]> {
         if write.creates || write.deletes {

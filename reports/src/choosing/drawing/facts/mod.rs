@@ -43,7 +43,6 @@ use super::{Period, within};
 use crate::choosing::from_trace::drawing::Window;
 use crate::choosing::from_trace::nodes::{NodeUse, Nodes};
 use crate::choosing::from_trace::{self, AccountBuilder, Reported};
-use crate::choosing::story::origins::{LedTo, Origins};
 use crate::layout::series::Panel;
 use crate::layout::timeline::Mark;
 use crate::reading::account::{Account, NodeState};
@@ -91,8 +90,6 @@ pub(super) struct Facts {
     /// By node; empty unless there are several zones.
     pub zones: BTreeMap<String, String>,
     pub panels: Vec<Panel>,
-    /// The recorded links from commands and faults to their effects, in the order of the effects.
-    pub links: Vec<LedTo>,
 }
 
 /// A change of the replicas: the instant, from, to.
@@ -200,7 +197,6 @@ pub struct Observer<'a> {
     window: Window,
     reported: Reported,
     marks: Vec<Mark>,
-    origins: Origins,
     commands: commands::Reader,
     components: components::Reader,
     deeds: deeds::Reader,
@@ -229,7 +225,6 @@ impl<'a> Observer<'a> {
             window,
             reported: Reported::new(setup),
             marks: Vec::new(),
-            origins: Origins::default(),
             commands: commands::Reader::default(),
             components: components::Reader::default(),
             deeds: deeds::Reader::default(),
@@ -249,9 +244,7 @@ impl<'a> Observer<'a> {
     /// Handles the next record.
     pub fn take(&mut self, record: &Record) {
         let Some(at) = self.window.at(record.at) else { return };
-        let is_new = self.reported.is_new(record);
-        self.origins.take(at, record, is_new);
-        if !is_new {
+        if !self.reported.is_new(record) {
             return;
         }
 
@@ -297,7 +290,6 @@ impl<'a> Observer<'a> {
 
         if let Some((pod, at)) = self.derived.ready_in_etcd() {
             self.workloads.pod_became_ready(pod, *at);
-            self.origins.note_ready(at.since(self.window.zero).as_nanos(), pod);
         }
         let derived = self.derived.finish();
         let leaders = components::leaders(&derived, account.as_ref(), &panels);
@@ -340,7 +332,6 @@ impl<'a> Observer<'a> {
             nodes: self.nodes.finish(),
             zones: list_zones(self.setup),
             panels,
-            links: self.origins.finish(),
         }
     }
 }

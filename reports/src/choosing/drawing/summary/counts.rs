@@ -7,7 +7,7 @@ use go::humanize::with_commas;
 use kernel::sort::SharedSort;
 use objects::Kind;
 
-use super::{MAX_ALIKE, Statement, causes};
+use super::{MAX_ALIKE, Statement};
 use crate::choosing::drawing::facts::{Facts, OUT_OF_MEMORY, Probe, State, Workload};
 use crate::choosing::drawing::{Period, rows, within, words};
 use crate::choosing::from_trace::losses;
@@ -17,7 +17,7 @@ pub(super) fn state_count(subject: impl Into<String>, value: String, detail: Opt
     Statement::Count { subject: subject.into(), value, detail }
 }
 
-/// The streams with the most losses, each with the recorded origins of its bursts.
+/// The streams with the most losses.
 pub(super) fn count_requests(facts: &Facts, period: Period) -> Vec<Statement> {
     let mut streams = facts.streams();
     streams.shared_sort_by_key(|stream| Reverse(facts.lost(stream, period).map_or(u64::MAX, |lost| lost.at_most)));
@@ -26,7 +26,6 @@ pub(super) fn count_requests(facts: &Facts, period: Period) -> Vec<Statement> {
     let mut statements = Vec::new();
     for stream in streams {
         statements.extend(count_losses(facts, stream, period));
-        statements.extend(causes::explain_losses(facts, stream, period));
     }
     let lost: Count = others.iter().filter_map(|stream| facts.lost(stream, period)).sum();
     if lost.at_most > 0 {

@@ -1,10 +1,10 @@
-//! What happened in a period of a run, as statements of three forms. Nothing here concludes a cause from the clock.
+//! What happened in a period of a run, as states and counts. No statement blames a command or a fault: only
+//! running without it can show whether it matters.
 //!
 //! * `statement` – the forms and their words.
 //! * `trouble`, `troubles` – states and their periods; `counts` – numbers of the account.
-//! * `causes` – links that the trace has; `ending` – what only the summary of a whole run has.
+//! * `ending` – what only the summary of a whole run has.
 
-mod causes;
 mod counts;
 pub(super) mod ending;
 mod statement;
@@ -17,7 +17,6 @@ use std::mem::discriminant;
 
 use kernel::sort::SharedSort;
 
-pub(super) use self::causes::list_causes;
 pub(super) use self::statement::Statement;
 pub(crate) use self::trouble::{About, Trouble, TroubleState};
 pub(super) use self::troubles::list_troubles;
@@ -50,8 +49,8 @@ impl Summary {
         let (ended, lasting): (Vec<_>, Vec<_>) = troubles.iter().partition(|trouble| trouble.stay.has_ended);
 
         let mut summary = Summary::default();
-        summary.add_troubles(facts, &lasting, "more lasting problem");
-        summary.add_troubles(facts, &ended, "shorter problem");
+        summary.add_troubles(&lasting, "more lasting problem");
+        summary.add_troubles(&ended, "shorter problem");
         summary.statements.extend(counts::count_peaks(facts, period));
         let requests = counts::count_requests(facts, period);
         if facts.streams().iter().any(|stream| !losses::periods(stream, period).is_empty()) {
@@ -78,7 +77,7 @@ impl Summary {
             if chosen.is_empty() || length + own <= SUBTITLE_LENGTH {
                 chosen.push(statement);
                 length += own;
-            } else if !matches!(statement, Statement::Cause { .. }) {
+            } else {
                 // Short good news must not take the place of long bad news.
                 break;
             }
@@ -91,7 +90,7 @@ impl Summary {
     }
 
     /// Each sort of subject gets its statements, because an effect often lasts longer than the outage below it.
-    fn add_troubles(&mut self, facts: &Facts, troubles: &[&Trouble], rest: &str) {
+    fn add_troubles(&mut self, troubles: &[&Trouble], rest: &str) {
         let mut seen = Vec::new();
         let mut others = 0;
         for trouble in troubles {
@@ -107,22 +106,13 @@ impl Summary {
             if trouble.about == About::Fault {
                 self.faults.push(statement.clone());
             }
-            self.add(Some(statement));
-            if trouble.stay.has_ended {
-                self.add(causes::explain_trouble(facts, trouble));
+            if !self.statements.contains(&statement) {
+                self.statements.push(statement);
             }
             self.troubles.push((*trouble).clone());
         }
         if others > 0 {
             self.statements.push(counts::state_count("cluster", words::count(others, rest), None));
-        }
-    }
-
-    fn add(&mut self, statement: Option<Statement>) {
-        if let Some(statement) = statement
-            && !self.statements.iter().any(|earlier| earlier.repeats(&statement))
-        {
-            self.statements.push(statement);
         }
     }
 }

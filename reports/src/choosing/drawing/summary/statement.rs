@@ -1,12 +1,9 @@
-//! The three forms of generated text, and their words.
+//! The two forms of generated text, and their words.
 
 use std::fmt::{self, Display, Formatter};
-use std::mem::discriminant;
 
 use crate::choosing::drawing::Period;
 use crate::choosing::drawing::words::time;
-use crate::choosing::story::origins::{Effect, LedTo};
-use crate::duration::MILLISECOND;
 use crate::layout::chart::phrases::write_instant;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,8 +12,6 @@ pub(in crate::choosing::drawing) enum Statement {
     State(Stay),
     /// `traffic/web: 392 requests lost (a node has no power)`
     Count { subject: String, value: String, detail: Option<String> },
-    /// `kubectl scale deployment/web led to pod web-0 becoming ready 3.3 s later`. The texts name the link's two ends.
-    Cause { link: LedTo, origin: String, subject: String },
 }
 
 /// Something was in a state for a period.
@@ -36,7 +31,6 @@ impl Statement {
         match self {
             Statement::State(stay) => stay.has_ended.then_some(stay.period),
             Statement::Count { .. } => None,
-            Statement::Cause { link, .. } => Some(link.period()),
         }
     }
 
@@ -48,21 +42,12 @@ impl Statement {
         short
     }
 
-    /// One deleted pod says enough about a command that has deleted several.
-    pub fn repeats(&self, other: &Statement) -> bool {
-        let (Statement::Cause { link: one, .. }, Statement::Cause { link: two, .. }) = (self, other) else {
-            return self == other;
-        };
-        one.origin() == two.origin() && discriminant(one.effect()) == discriminant(two.effect())
-    }
-
     /// The sentence with its start, as the transcript writes times. A chart has an axis for that.
     pub fn write_with_instant(&self) -> String {
         match self {
             Statement::State(stay) if stay.has_ended => format!("{self}, from {}.", write_instant(stay.period.0)),
             Statement::State(stay) => format!("{self}, since {}.", write_instant(stay.period.0)),
             Statement::Count { .. } => format!("{self}."),
-            Statement::Cause { link, .. } => format!("{self}, at {}.", write_instant(link.period().1)),
         }
     }
 }
@@ -82,27 +67,10 @@ impl Display for Statement {
                 write!(f, "{subject}: {value}")?;
                 write_detail(f, detail.as_deref())
             }
-            Statement::Cause { link, origin, subject } => {
-                write!(f, "{origin} led to {}", describe_effect(link.effect(), subject))?;
-                let (start, end) = link.period();
-                if end - start >= MILLISECOND { write!(f, " {} later", time(end - start)) } else { Ok(()) }
-            }
         }
     }
 }
 
 fn write_detail(f: &mut Formatter<'_>, detail: Option<&str>) -> fmt::Result {
     detail.map_or(Ok(()), |detail| write!(f, " ({detail})"))
-}
-
-fn describe_effect(effect: &Effect, subject: &str) -> String {
-    match effect {
-        Effect::ProcessExits(_) => format!("the exit of {subject}"),
-        Effect::EtcdLosesLeader => format!("{subject} losing its leader"),
-        Effect::NodeNotReady(_) => format!("{subject} becoming NotReady"),
-        Effect::PodReady(_) => format!("the new pod {subject}, which was ready"),
-        Effect::PodNotReady(_) => format!("pod {subject} becoming not ready"),
-        Effect::PodDeleted(_) => format!("the deletion of pod {subject}"),
-        Effect::RequestLost(_) => format!("lost requests of {subject}"),
-    }
 }
