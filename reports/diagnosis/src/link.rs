@@ -179,6 +179,17 @@ impl Link {
         Wording { first: self.write_sentence("default"), rest }
     }
 
+    /// What the first link waits for, in at most three lines unless the chain has more ends.
+    pub fn write_briefly(&self) -> Vec<String> {
+        let namespace = &self.object.namespace;
+        let mut lines = Vec::new();
+        self.add_lines(namespace, 1, &mut lines);
+        if (1..FIRST_LINES - 1).contains(&lines.len()) {
+            return lines;
+        }
+        self.list_ends().iter().map(|end| format!("  in the end, {}", end.write_sentence(namespace))).collect()
+    }
+
     fn add_lines(&self, namespace: &str, depth: usize, lines: &mut Vec<String>) {
         for next in &self.next {
             lines.push(format!("{}{}", "  ".repeat(depth), next.write_sentence(namespace)));

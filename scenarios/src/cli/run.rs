@@ -6,10 +6,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use artifacts::charts::Drawings;
+use artifacts::recipe::Recipe;
 use artifacts::{self, Charts, Format, Place, Written, writer};
 use clap::{Args, Parser};
 use diagnostics::Hint;
 use figures::chart_request;
+use inputs::files::InputRecord;
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script, Unwatched};
 use simulation::duration;
@@ -278,10 +280,20 @@ pub(super) fn quietly(script: &Path, profile: Option<String>) -> Result<(Option<
     if run.session.is_none() {
         return Err(CommandError::user(format!("{} has not started a cluster", args.script.display())));
     }
+    let place = place.with_recipe(make_recipe(&script, &options, &run, &args));
     let written = artifacts::write(&place, &args.format, &run, script.stem(), &drawings)?;
     let code = terminal::report(&written).max(options.interrupt.signal().map_or(run.exit_code(), signals::exit_code));
     let trace = written.files.iter().find(|file| file.extension().is_some_and(|ending| ending == "jsonl"));
     Ok((Some(trace.ok_or_else(|| CommandError::user("the trace of the run could not be written"))?.clone()), code))
+}
+
+/// `None` if the run writes no trace, about which `why` could be asked.
+fn make_recipe(script: &Script, options: &Options, run: &Run, args: &RunArgs) -> Option<Recipe> {
+    if !args.format.contains(&Format::Trace) {
+        return None;
+    }
+    let inputs = Vec::from_iter(InputRecord::command_inputs().into_values().map(|input| input.real));
+    Recipe::of(script, options, run, args.scheduler.as_deref(), &inputs)
 }
 
 /// Writes the files of a run and prints its summary; returns the exit code.
@@ -292,6 +304,7 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
         write_stderr("interrupted: writing the files of the run so far; Ctrl-C again quits without them");
     }
     let place = if signal.is_some() { &place.for_interrupted(&artifacts::RUN) } else { place };
+    let place = &place.with_recipe(make_recipe(script, options, run, args));
     let drawings = &drawings.for_run(run);
     let mut written = artifacts::write(place, &args.format, run, script.stem(), drawings)
         .unwrap_or_else(|problem| Written { problems: vec![problem], ..Written::default() });

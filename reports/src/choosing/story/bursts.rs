@@ -13,7 +13,7 @@ use protocol::traffic::Loss;
 use super::error::NoStory;
 use super::log::{Act, Log, Place};
 use super::text::instant;
-use super::{Question, Story, waits};
+use super::{Gauge, Question, Story, waits};
 use crate::duration::short;
 
 /// Limit on the bursts of one answer.
@@ -53,6 +53,8 @@ pub(super) fn explain(log: &Log<'_>, name: &str, question: &Question<'_>) -> Res
 
     let tell = |nth: usize| bursts[nth - 1].explain(log, nth, count, question.all);
     let mut story = tell(nth);
+    let chosen = question.nth.map(|_| log.entry(bursts[nth - 1].began).at.max(0) as u64);
+    story.gauge = Gauge::of_requests(log, stream, chosen);
     if question.nth.is_none() {
         story = story.with_waits(lasting.and_then(|lasting| Some((lasting.waits_at, lasting.waits?))));
         let mut earlier = Vec::from_iter(1..count);

@@ -10,6 +10,7 @@
 //! * `rollout` – the steps of all pods of a workload together.
 //! * `incidents` – restarts, evictions and other incidents of a workload's pods.
 //! * `waits` – what an object waits for, and the troubles of the summary.
+//! * `gauge` – the size of a story's trouble, also in another run.
 //! * `components` – finds a component by its name; `outages` – its outages; `bursts` – lost requests.
 //! * `spots` – the record behind each bar of a chart.
 //! * `scope` – the records about one object.
@@ -24,6 +25,7 @@ mod components;
 mod differences;
 mod error;
 mod fold;
+mod gauge;
 mod incidents;
 mod log;
 mod mermaid;
@@ -48,6 +50,8 @@ mod words;
 pub use differences::{Differences, Row};
 #[doc(hidden)]
 pub use error::NoStory;
+#[doc(hidden)]
+pub use gauge::Gauge;
 pub use log::Log;
 pub use mermaid::mermaid;
 #[doc(hidden)]
@@ -71,6 +75,7 @@ use self::arrivals::{Arrival, Arrivals, Asked};
 use self::components::Component;
 use self::incidents::Incident;
 use self::steps::{Span, WAIT};
+use crate::choosing::drawing::{Trouble, TroubleState};
 use crate::layout::timeline::SpanKind;
 use crate::reading::history::wanted::{WantedState, has_rollouts};
 
@@ -123,6 +128,10 @@ pub struct Story {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "is_start")]
     pub waits_at: i64,
+    /// Set if the story is about a trouble that has a size.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub gauge: Option<Gauge>,
 }
 
 /// What a component did.
@@ -277,6 +286,7 @@ impl Story {
             choices: Vec::new(),
             waits: None,
             waits_at: 0,
+            gauge: None,
         }
     }
 
@@ -380,9 +390,14 @@ fn tell(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<
     };
 
     // A state that is a trouble, such as Failed or Terminating, gets its chain. So does a rollout that is stuck.
-    let mut troubles =
-        troubles.filter(|trouble| trouble.is_called(state) || story.state == State::Progressing.as_str());
-    match troubles.find(|trouble| story.at < trouble.stay.period.1 as i64) {
+    let is_stuck = story.state == State::Progressing.as_str();
+    let is_unready = Incident::read(state, object.kind) == Some(Incident::NotReady);
+    let mut later = troubles.filter(|trouble| story.at < trouble.stay.period.1 as i64);
+    let named = later.clone().find(|trouble| trouble.is_called(state) || is_stuck);
+    let measured = named.or_else(|| later.find(|trouble| is_unready && trouble.state == TroubleState::Short));
+    let measured = measured.filter(|trouble| is_stuck || trouble.stay.period.0 as i64 <= story.at + WAIT);
+    let story = Story { gauge: measured.and_then(|trouble| Gauge::of_trouble(log, trouble)), ..story };
+    match named {
         Some(trouble) if story.waits.is_none() && question.nth.is_none() => {
             let of_trouble = waits::explain_trouble(log, trouble, false);
             Ok(story.with_waits(of_trouble.waits.map(|chain| (of_trouble.waits_at, chain))))
@@ -391,32 +406,51 @@ fn tell(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<
     }
 }
 
-/// What the object waits for at the end of the run, and then its latest state or rollout.
+/// What the object waits for at the end of the run, or else its longest trouble, and then its latest state or rollout.
 fn tell_without_state(log: &Log<'_>, object: &log::Object, question: &Question<'_>) -> Result<Story, NoStory> {
     let question = Question { state: None, ..*question };
     let story = tell_arrival(log, object, &question);
     if question.nth.is_some() {
         return story;
     }
+    let own = log.troubles.iter().filter(|trouble| trouble.is_about(waits::name_object(object)));
     let chain = waits::diagnose(log, object, i64::MAX).or_else(|| waits::diagnose_requests(log, object));
     if chain.is_none() {
-        return story;
+        let longest = waits::find_longest(own).filter(|_| !log.is_deleted(object));
+        return longest.map_or(story.clone(), |trouble| Ok(tell_past_trouble(log, trouble, story.ok(), question.all)));
     }
 
     // A state that the object had reached before its trouble began says nothing about that trouble.
-    let own = log.troubles.iter().filter(|trouble| trouble.is_about(waits::name_object(object)));
     let lasting = own.filter(|trouble| !trouble.stay.has_ended).min_by_key(|trouble| trouble.state);
     let story = match (story, lasting) {
         (Ok(story), Some(trouble))
             if story.at >= trouble.stay.period.0 as i64 && story.state != State::RolledOut.as_str() =>
         {
-            story
+            Story { gauge: Gauge::of_trouble(log, trouble), ..story }
         }
         (_, Some(trouble)) => waits::explain_trouble(log, trouble, question.all),
         (Ok(story), None) => story,
         (Err(_), None) => Story::new(&words::object(object, ""), &object.key.namespace, ""),
     };
     Ok(story.with_waits(chain))
+}
+
+/// A trouble that lies within the latest rollout is a part of that rollout's story.
+fn tell_past_trouble(log: &Log<'_>, trouble: &Trouble, latest: Option<Story>, all: bool) -> Story {
+    let (start, end) = trouble.stay.period;
+    let mut story = match latest {
+        Some(rollout) if rollout.state == State::RolledOut.as_str() => {
+            if rollout.at - rollout.took as i64 <= start as i64 && end as i64 <= rollout.at + WAIT {
+                return Story { gauge: Gauge::of_trouble(log, trouble), ..rollout };
+            }
+            let mut story = waits::explain_trouble(log, trouble, all);
+            story.choices.push("For the latest rollout, ask about the state RolledOut.".to_owned());
+            story
+        }
+        _ => waits::explain_trouble(log, trouble, all),
+    };
+    story.note = if trouble.stay.has_ended { "This was its longest trouble".to_owned() } else { String::new() };
+    story
 }
 
 /// When the object reached the state of the question, or its latest state.

@@ -1,5 +1,6 @@
 //! The outages of a component, and the story of one of them.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use etcd::EtcdNote;
@@ -13,7 +14,7 @@ use super::error::NoStory;
 use super::log::{Act, Log, Place};
 use super::steps::WAIT;
 use super::text::instant;
-use super::{Question, Story, waits};
+use super::{Gauge, Question, Story, waits};
 use crate::choosing::drawing::{About, Trouble, TroubleState};
 use crate::duration::short;
 use crate::reading::account::Account;
@@ -22,7 +23,7 @@ use crate::reading::account::Account;
 const LISTED: usize = 6;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum ComponentState {
+pub(super) enum ComponentState {
     Down,
     NoLeader,
     /// etcd's database has reached its quota.
@@ -60,19 +61,19 @@ impl ComponentState {
 #[derive(Clone, Debug)]
 pub(super) struct Episode {
     /// The component, or one of its processes.
-    subject: String,
-    state: ComponentState,
+    pub subject: String,
+    pub state: ComponentState,
     pub began: Place,
     ended: Option<Place>,
 }
 
-/// The story of a component's last outage, or of the one that the question chooses.
+/// The story of a component's longest outage, or of the one that the question chooses.
 pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<'_>) -> Result<Story, NoStory> {
     let name = &component.name;
     // The summary defines these troubles. An episode knows only the record with which one begins.
     let is_own = |trouble: &&Trouble| matches!(trouble.about, About::Component(agent) if component.contains(agent));
     let troubles = log.troubles.iter().filter(is_own).filter(|it| component.is_whole && it.state != TroubleState::Down);
-    let named = troubles.filter(|trouble| question.state.is_some_and(|state| trouble.is_called(state)));
+    let named = troubles.clone().filter(|trouble| question.state.is_some_and(|state| trouble.is_called(state)));
     if let Some(story) = waits::choose_trouble(log, named.collect(), question)? {
         return Ok(story);
     }
@@ -82,9 +83,12 @@ pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<
     episodes.retain(|episode| state.map_or(episode.is_outage(log), |state| episode.state == state));
 
     let count = episodes.len();
-    let nth = question.nth.unwrap_or(count);
+    let longest = waits::find_longest(troubles).filter(|_| state.is_none() && question.nth.is_none());
+    let usual = if state.is_none() { choose_outage(log, &episodes, longest) } else { count };
+    let nth = question.nth.unwrap_or(usual);
     let Some(episode) = nth.checked_sub(1).and_then(|place| episodes.get(place)) else {
         return Err(NoStory::new(match (state.map(ComponentState::as_str), count) {
+            (None, 0) if let Some(trouble) = longest => return Ok(waits::explain_trouble(log, trouble, question.all)),
             (None, 0) => return Story::of_absence(log, name, "outage"),
             (None, _) => format!("{name} had {}; count from 1", counted(count, "outage")),
             (Some(state), 0) => format!("the trace does not show that {name} reached the state {state}"),
@@ -93,6 +97,10 @@ pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<
     };
 
     let mut story = episode.explain(log, question.all);
+    story.gauge = match longest.or_else(|| episode.find_trouble(log)) {
+        Some(trouble) => Gauge::of_trouble(log, trouble),
+        None => episode.make_gauge(log, component),
+    };
     if count > 1 {
         story.choices.push(format!("This is number {nth} of {count}. Choose another with --nth:"));
         let first = nth.saturating_sub(LISTED / 2).min(count.saturating_sub(LISTED));
@@ -103,7 +111,36 @@ pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<
     Ok(story)
 }
 
+/// The number of the outage with which a trouble of the summary begins, or else of the longest. A process that is down
+/// is worse off than one that is only disturbed.
+fn choose_outage(log: &Log<'_>, outages: &[Episode], trouble: Option<&Trouble>) -> usize {
+    let rank = |outage: &Episode| {
+        let (start, end) = outage.find_period(log);
+        let is_same = outage.find_trouble(log).zip(trouble).is_some_and(|(own, other)| own.stay == other.stay);
+        let distance = trouble.map(|trouble| trouble.stay.period.0.abs_diff(start));
+        (is_same, Reverse(distance), outage.state != ComponentState::Disturbed, end - start)
+    };
+    (1..).zip(outages).max_by_key(|(_, outage)| rank(outage)).map_or(0, |(number, _)| number)
+}
+
 impl Episode {
+    /// An outage that has not ended lasts as long as the run. [ns]
+    pub fn find_period(&self, log: &Log<'_>) -> (u64, u64) {
+        let instant = |place: Place| log.entry(place).at.max(0) as u64;
+        let start = instant(self.began);
+        (start, self.ended.map(instant).or(log.run.map(|run| run.account().end)).unwrap_or(start).max(start))
+    }
+
+    fn make_gauge(&self, log: &Log<'_>, component: &Component) -> Option<Gauge> {
+        let period = self.find_period(log);
+        if !self.is_outage(log) || period.0 == period.1 {
+            return None;
+        }
+        let so_far =
+            if self.ended.is_none() { format!(", for {} so far", short(period.1 - period.0)) } else { String::new() };
+        Gauge::of_outage(log, component, (&self.subject, self.state), self.describe(log) + &so_far, period)
+    }
+
     fn is_outage(&self, log: &Log<'_>) -> bool {
         // A member gives up a silent leader just before it elects the next. The outage is the silence before that.
         let first = log.entry(self.began);

@@ -1,5 +1,7 @@
 //! Puts what an object waits for before the steps of its story, and tells the story of a trouble of the summary.
 
+use std::cmp::Reverse;
+
 use diagnosis::Link;
 use go::humanize::counted;
 use references::ObjectId;
@@ -9,7 +11,7 @@ use super::incidents::{Incident, list_pods, list_turns};
 use super::log::{Act, Log, Object, Place};
 use super::owners::Owners;
 use super::states::is_deletion;
-use super::{Question, State, Story};
+use super::{Gauge, Question, State, Story};
 use crate::choosing::drawing::{About, Trouble};
 use crate::duration::{SECOND, short};
 use crate::layout::chart::phrases::write_instant;
@@ -97,7 +99,8 @@ pub(super) fn explain_trouble(log: &Log<'_>, trouble: &Trouble, all: bool) -> St
         _ => Story::new(&stay.subject, "", ""),
     };
     trouble.state.name().clone_into(&mut story.state);
-    story.headline = format!("{} was {} {}", stay.subject, stay.state, describe_period(trouble));
+    story.headline = describe_trouble(trouble);
+    story.gauge = Gauge::of_trouble(log, trouble);
     story.at = start;
     story.ended = stay.has_ended.then_some(end);
 
@@ -106,6 +109,16 @@ pub(super) fn explain_trouble(log: &Log<'_>, trouble: &Trouble, all: bool) -> St
     }
     let (About::Object(object) | About::Traffic(object)) = &trouble.about else { return story };
     story.with_waits(diagnose_name(log, object.as_id(), if stay.has_ended { start.midpoint(end) } else { end }))
+}
+
+/// Of equally long troubles, the one whose state says most. Less than a second is no trouble, as in the summary.
+pub(super) fn find_longest<'t>(troubles: impl Iterator<Item = &'t Trouble>) -> Option<&'t Trouble> {
+    let noticeable = troubles.filter(|trouble| trouble.measure_length() >= SECOND);
+    noticeable.min_by_key(|trouble| (Reverse(trouble.measure_length()), trouble.state))
+}
+
+pub(super) fn describe_trouble(trouble: &Trouble) -> String {
+    format!("{} was {} {}", trouble.stay.subject, trouble.stay.state, describe_period(trouble))
 }
 
 /// `from 5.745s for 31s`, with what the summary adds in parentheses.

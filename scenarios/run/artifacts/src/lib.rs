@@ -7,6 +7,7 @@
 //!   `objects_file` the versions of objects.
 //! * [`lesson`] – the text of a page or script with the results of its commands, for sites and slides.
 //! * [`writer`] – writes all files of all commands; `manifest` – the list that distinguishes them from the user's.
+//! * `recipe` – what it takes to repeat a run.
 //! * `unlisted` – recognises files of versions without a manifest.
 //! * [`own_figures`] – the figures that a script has drawn, for exports.
 //! * [`stored`] – opens the folder of a finished run; [`files`] – reads other files of the user.
@@ -21,6 +22,8 @@ mod manifest;
 mod objects_file;
 pub mod own_figures;
 mod page_text;
+#[doc(hidden)]
+pub mod recipe;
 pub mod run_page;
 pub mod snapshot;
 pub mod stored;

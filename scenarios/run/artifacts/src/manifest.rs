@@ -8,6 +8,8 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::recipe::Recipe;
+
 /// A command that writes files.
 #[derive(Clone, Copy, Debug)]
 pub struct Source {
@@ -26,6 +28,8 @@ pub(super) struct Manifest {
     /// The other files that a run has read, in the same form.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub inputs: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recipe: Option<Recipe>,
     pub files: Vec<Entry>,
 }
 

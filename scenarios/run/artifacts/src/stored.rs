@@ -24,6 +24,7 @@ use crate::account_file::{AccountError, AccountFile};
 use crate::format::{FIGURES, LESSON, TRACE};
 use crate::manifest::Manifest;
 use crate::objects_file;
+use crate::recipe::Recipe;
 
 /// A stored run.
 #[derive(Clone, Debug)]
@@ -175,6 +176,15 @@ impl Stored {
     /// The script or page that has made the run, if its folder says so.
     pub fn script(&self) -> Option<PathBuf> {
         Some(self.folder().join(Manifest::read(self.folder(), crate::RUN.manifest)?.script?))
+    }
+
+    /// What it takes to repeat the run. A trace that a later run has kept beside its own has none.
+    #[doc(hidden)]
+    pub fn find_recipe(&self) -> Option<Recipe> {
+        let manifest = Manifest::read(self.folder(), crate::RUN.manifest)?;
+        let is_listed =
+            manifest.files.iter().any(|entry| self.trace.file_name().is_some_and(|name| *name == *entry.name));
+        manifest.recipe.filter(|_| is_listed)
     }
 
     /// The files from which other forms of the run are made.

@@ -184,7 +184,8 @@ pub(super) fn run_due(call: &Call<'_>) -> Fallible<bool> {
 /// Runs a closure now, and ends its faults at `until`.
 pub(super) fn begin_for(call: &Call<'_>, closure: &FnPtr, until: Nanos, handle: FaultHandle) -> Fallible<()> {
     let faults = scoped(call, closure, true)?;
-    if faults.is_empty() {
+    let may_be_left_out = borrow(call.host).experiment.as_ref().is_some_and(|it| !it.plan.left_out.is_empty());
+    if faults.is_empty() && !may_be_left_out {
         return Err(Problem::new("the closure given to `during` starts no fault")
             .hint("start a fault in it: during(\"30s\", \"2m\", || crash(\"etcd-0\")); for other actions use at(…)")
             .into());

@@ -20,6 +20,7 @@
 //!   * `reading` – cheap reads of objects, and the detection of conditions that check nothing.
 //!   * [`page`] – a Markdown page; `chaos` – random faults.
 //!   * `evidence` – the values that have decided a condition.
+//!   * `experiment` – the steps of a run that leaves some out.
 //!   * `effects` – what the script has asked for in vain.
 //!   * [`notices`] – the simulator's own remarks; `typed`, `measured` – the commands and figures of a run.
 //! * `options`, `settings`, [`limits`] with `strings`, [`interrupt`] – how to run a script, and when to stop it.
@@ -40,6 +41,8 @@ mod drive;
 mod effects;
 pub mod errors;
 mod evidence;
+#[doc(hidden)]
+pub mod experiment;
 mod fields;
 mod forms;
 pub mod functions;
@@ -91,6 +94,6 @@ pub use parsed::Parsed;
 pub use plans::{Acted, Plans};
 pub use running::{Run, run, run_keeping_plans, run_with};
 #[doc(hidden)]
-pub use running::{run_in_course, run_with_offers};
+pub use running::{run_experiment, run_in_course, run_with_offers};
 pub use script::{Script, is_page};
 pub use typed::Typed;

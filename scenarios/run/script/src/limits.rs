@@ -84,6 +84,16 @@ impl Limits {
         Ok(())
     }
 
+    /// The limits that are not the default, as [`Limits::set`] takes them.
+    #[doc(hidden)]
+    pub fn list_assignments(&self) -> Vec<String> {
+        let [calls, string, array, map, output] =
+            [self.calls, self.string, self.array, self.map, self.output].map(|size| size as u64);
+        let values = [self.operations, calls, string, array, map, output, self.reconcile];
+        let changed = NAMES.into_iter().zip(values).filter(|((_, default, _), value)| value != default);
+        changed.map(|((name, ..), value)| format!("{name}={value}")).collect()
+    }
+
     /// Sets the limits that Rhai enforces itself.
     pub(super) fn install(&self, engine: &mut Engine) {
         engine.set_max_call_levels(self.calls);

@@ -17,6 +17,7 @@ use wavetank_reports::series;
 use crate::closures::Program;
 use crate::diagnosis::explain;
 use crate::errors::{Place, Problem, Report, Sources};
+use crate::experiment::{Experiment, Experimenting, StepRecord, Stop};
 use crate::fields::rewrite::Rewriter;
 use crate::functions::{self, VOCABULARY};
 use crate::host::{Chart, Checks, Host, Offering, Shared, borrow};
@@ -131,22 +132,42 @@ pub fn run_keeping_plans(
     (run, plans)
 }
 
+/// Like [`run_with`], and records the script's steps, of which it may leave some out.
+pub fn run_experiment(
+    files: &UserFiles,
+    script: &Script,
+    options: &Options,
+    plan: Experiment,
+) -> (Run, StepRecord, Option<Stop>) {
+    let mut host = Host::new(files.clone(), options.clone(), Box::new(Unwatched));
+    host.experiment = Some(Experimenting { plan, record: StepRecord::default(), stop: None });
+    let host = Arc::new(Mutex::new(host));
+    let run = run_shared(&host, script, None);
+    let experiment = borrow(&host).experiment.take().expect("an experiment lasts as long as its run");
+    (run, experiment.record, experiment.stop)
+}
+
 /// Where a run stores the actions that are still scheduled at its end. `None` skips them.
 type Kept<'a> = Option<&'a mut Option<Plans>>;
 
-fn run_to_end(mut host: Host, script: &Script, kept: Kept<'_>) -> Run {
+fn run_to_end(host: Host, script: &Script, kept: Kept<'_>) -> Run {
+    run_shared(&Arc::new(Mutex::new(host)), script, kept)
+}
+
+fn run_shared(shared: &Shared, script: &Script, kept: Kept<'_>) -> Run {
+    let mut host = borrow(shared);
     let inputs = host.options.overrides.record_states.then(InputRecord::default);
     let files = &inputs.iter().fold(host.files.of_script(&script.folder, script.is_page()), UserFiles::recorded_in);
     host.files = files.clone();
     host.options.overrides.folder.clone_from(&script.folder);
     let options = host.options.clone();
-    let host: Shared = Arc::new(Mutex::new(host));
+    drop(host);
     let texts = imports::Texts::default();
     imports::lock(&texts).insert(script.name.clone(), script.text.clone());
-    let mut run =
-        panics::contain(|| run_on(host.clone(), files, script, options, texts.clone(), kept)).unwrap_or_else(|crash| {
-            let report = crashed(&host, script, &imports::lock(&texts), crash);
-            finish(&host, &Names::new(&VOCABULARY), vec![report])
+    let mut run = panics::contain(|| run_on(shared.clone(), files, script, options, texts.clone(), kept))
+        .unwrap_or_else(|crash| {
+            let report = crashed(shared, script, &imports::lock(&texts), crash);
+            finish(shared, &Names::new(&VOCABULARY), vec![report])
         });
     for report in run.reports.iter_mut().filter(|_| script.is_page()) {
         report.place = report.place.clone().in_source(&script.name, &::page::Origins::of(&script.text));
@@ -196,6 +217,7 @@ fn run_on(
             if report.is_none() {
                 borrow(&host).offer_pictures_since_mark();
             }
+            borrow(&host).complete_experiment(report.as_ref().map(|report| report.place.clone()));
             (names, Vec::from_iter(report))
         }
         Err(failed) => failed,
@@ -427,6 +449,7 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
         host.effects.warn(mistake.place, mistake.problem);
     }
     host.leave_fork();
+    host.mask_steps();
     if reports.is_empty() && host.options.interrupt.signal().is_none() {
         standing::conclude(&mut host);
     }

@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 
 use artifacts::charts::Drawings;
+use artifacts::recipe::Recipe;
 use artifacts::{Format, Place, RUN, Written};
 use figures::chart_request::Source;
-use script::{Run, Script};
+use script::{Options, Run, Script};
 use simulation::session::Session;
 use wavetank_reports::account::Pods;
 use wavetank_reports::story::{Log, Question, Story};
@@ -22,9 +23,10 @@ const FORMATS: [Format; 3] = [Format::Transcript, Format::Trace, Format::Csv];
 
 /// Adds the folder and the commands to the failure. Files that cannot be written are a warning: a test in a read-only
 /// checkout keeps its exit code.
-pub(super) fn keep(script: &Script, run: &Run, outcome: &mut Outcome, console: &Console) {
+pub(super) fn keep(script: &Script, options: &Options, run: &Run, outcome: &mut Outcome, console: &Console) {
     let failure = outcome.result.as_mut().expect_err("only a failed test keeps its run");
-    let place = Place::of_script(script, None, ENDING);
+    let place =
+        Place::of_script(script, None, ENDING).with_recipe(Recipe::of(script, options, run, None, &run.outline.inputs));
 
     let written = write(&place, script, run)
         .unwrap_or_else(|error| Written { problems: vec![error.to_string()], ..Written::default() });

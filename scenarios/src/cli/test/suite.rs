@@ -78,7 +78,7 @@ impl<'a> Suite<'a> {
             failure.append(how_to_accept(change));
         }
         if let Some((script, run)) = failed_run {
-            run_files::keep(&script, &run, &mut outcome, self.console);
+            run_files::keep(&script, &test.options, &run, &mut outcome, self.console);
             let can_stop = !script.is_page() && run.exit_code() != 0 && run.crash().is_none();
             if can_stop
                 && let Some(session) = &run.session

@@ -217,8 +217,9 @@ impl Output {
 
     fn list(&self, files: Vec<Entry>) -> io::Result<()> {
         let script = self.place.script_from(&self.folder);
-        self.staging
-            .list(self.source.manifest, &Manifest { script, inputs: self.listed_inputs.clone(), ..Manifest::of(files) })
+        let recipe = self.place.recipe.clone().and_then(|recipe| recipe.seen_from(&self.folder));
+        let manifest = Manifest { script, inputs: self.listed_inputs.clone(), recipe, ..Manifest::of(files) };
+        self.staging.list(self.source.manifest, &manifest)
     }
 
     /// A file that has the manifest's name but is not a manifest also belongs to the user.

@@ -9,6 +9,7 @@ use script::Script;
 use simulation::project::{OUT, ProjectError, ProjectFile};
 
 use crate::manifest::{Manifest, Source};
+use crate::recipe::Recipe;
 use crate::unlisted;
 
 #[derive(Clone, Debug)]
@@ -20,6 +21,7 @@ pub struct Place {
     out: Result<PathBuf, ProjectError>,
     /// Other files that the command reads.
     inputs: Vec<PathBuf>,
+    pub(super) recipe: Option<Recipe>,
 }
 
 #[derive(Clone, Debug)]
@@ -33,7 +35,7 @@ enum Folders {
 impl Place {
     /// A folder for files that come from no script.
     pub fn folder(folder: PathBuf) -> Place {
-        Place { script: None, folders: Folders::Named(folder), out: Ok(OUT.into()), inputs: Vec::new() }
+        Place { script: None, folders: Folders::Named(folder), out: Ok(OUT.into()), inputs: Vec::new(), recipe: None }
     }
 
     /// The folder named by the user. Without one it is `out/NAME`; if another script of that name uses it,
@@ -47,12 +49,18 @@ impl Place {
             None => Folders::Free(names(&path, &format!("{}{ending}", script.stem()))),
         };
         let out = ProjectFile::find(&UserFiles::real(), &script.folder).and_then(|project| project.output_folder());
-        Place { script: Some(path), folders, out, inputs: Vec::new() }
+        Place { script: Some(path), folders, out, inputs: Vec::new(), recipe: None }
     }
 
     /// The same place for a command that reads these files. Like the script, they stay even if it has written them.
     pub fn keeping(self, inputs: Vec<PathBuf>) -> Place {
         Place { inputs, ..self }
+    }
+
+    /// The same place for a run that can be repeated.
+    #[doc(hidden)]
+    pub fn with_recipe(&self, recipe: Option<Recipe>) -> Place {
+        Place { recipe, ..self.clone() }
     }
 
     /// The place for the files of an interrupted command: a part does not replace an earlier whole.

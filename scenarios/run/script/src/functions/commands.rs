@@ -212,6 +212,7 @@ pub(super) fn wait_for_process(call: &Call<'_>, handle: Handle) -> Fallible<Dyna
     }
     match pass_until_exit(call, handle.0, deadline)? {
         Some(exit) => Ok(result(&exit)),
+        None if borrow(call.host).excuses_timeout(call.place()) => Ok(interrupted(call, handle.0)),
         None => {
             let text = format!("the process was still running after {}", simulation::duration::text(timeout));
             Err(Problem::new(text).hint("wait longer, or stop it: process.stop()").into())

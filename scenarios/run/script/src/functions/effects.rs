@@ -49,7 +49,7 @@ pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
         set_line(call, Some((place.file.into(), place.line)));
     }
     let began = borrow(call.host).now();
-    let result = (call.function.run)(call);
+    let result = super::leaving_out::run_function(call);
     if acts {
         set_line(call, None);
     }

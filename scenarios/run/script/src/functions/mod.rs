@@ -24,6 +24,7 @@ pub(super) mod futures;
 pub(super) mod jobs;
 mod judging;
 mod karpenter;
+mod leaving_out;
 mod listing;
 mod load;
 mod logic;

@@ -103,7 +103,7 @@ fn wait_for_target(call: &Call<'_>, text: &str, wanted: &str, began: Nanos, time
         Ok(progress.is_met(call, &target, &state)? && (state != WantedState::RolledOut || !has_old_pod(call, &target)?))
     })?;
     let took = borrow(call.host).now().saturating_sub(began);
-    if !met {
+    if !met && !borrow(call.host).excuses_timeout(call.place()) {
         let portion = portion.as_ref();
         let timeout = Timeout { text, wanted, target: &target, portion, state: &state, length: timeout };
         return Err(explain_timeout(call, &timeout)?.into());

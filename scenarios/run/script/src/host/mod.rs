@@ -6,7 +6,7 @@
 //! * `expectations` – the expectations that are not decided yet; `notices` – remarks on commands that have ended.
 //! * `effects`, `commands` – whether what the script has asked for took effect.
 //! * `attempts` – commands that a wait repeats; `observations` – what a condition has found.
-//! * `first_failure` – stops the script for the shell.
+//! * `first_failure` – stops the script for the shell; `experiments` – ends a run that leaves steps out.
 //! * `page_forks` – the parts of a lesson that run in a fork; `clusters` – the clusters that a command has deleted.
 //! * `text` – the file with the current call; `standstill` – stops loops that wait without letting time pass.
 
@@ -15,6 +15,7 @@ pub(super) mod clusters;
 mod commands;
 mod effects;
 pub(super) mod expectations;
+mod experiments;
 pub(super) mod first_failure;
 mod notices;
 pub(super) mod observations;
@@ -52,6 +53,7 @@ use crate::effects::Effects;
 use crate::errors::{Fallible, Place, Problem, Report};
 use crate::evidence::RecentEvidence;
 use crate::evidence::secrets::KnownSecrets;
+use crate::experiment::Experimenting;
 use crate::fields::Fields;
 use crate::imports::lock;
 use crate::interrupt;
@@ -91,6 +93,8 @@ pub(super) struct Host {
     pub has_error_elsewhere: bool,
     /// `None` unless the script is to stop at its first failure.
     pub first_failure: Option<FirstFailure>,
+    /// `None` unless the run records its steps.
+    pub experiment: Option<Experimenting>,
     /// The scheduled actions by time. Actions for the same instant are in the order in which they were scheduled.
     pub schedule: BTreeMap<(Nanos, u64), Plan>,
     pub scheduled: u64,
@@ -295,6 +299,7 @@ impl Host {
             is_waiting: false,
             has_error_elsewhere: false,
             first_failure: None,
+            experiment: None,
             schedule: BTreeMap::new(),
             scheduled: 0,
             faults: BTreeMap::new(),
@@ -485,6 +490,7 @@ impl Host {
         self.report_assumptions()?;
         self.report_stale_recordings()?;
         self.end_jobs()?;
+        self.check_experiment()?;
         interrupt::check(&self.options.interrupt).map_err(Problem::fatal)?;
         Ok(printed)
     }

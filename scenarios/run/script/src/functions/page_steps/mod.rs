@@ -17,10 +17,10 @@ use std::collections::BTreeMap;
 
 use page::{Command, Directive, Place, Step};
 use regex::Regex;
-use rhai::Dynamic;
+use rhai::{Dynamic, Map};
 use simulation::assumptions::LessonAssumption;
 use simulation::session::workstation::{Awaited, CommandJournal, TerminalId};
-use simulation::session::{Nanos, ProcessId};
+use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 
 pub(crate) use self::exercises::verdict;
@@ -31,6 +31,7 @@ pub(crate) use self::settle::settle;
 use self::settle::{final_state, is_left_alone};
 pub(crate) use self::terminals::end_section;
 use self::terminals::{choose_node, free_ports, interrupt, is_used_later, report_interrupt, terminal_for};
+use super::commands::result;
 use super::prose::add_mark;
 use super::terminal::{explain_refused, open, type_in, wait_for_prompt};
 use crate::call::Call;
@@ -105,12 +106,34 @@ pub(crate) fn type_command(call: &Call<'_>, command: &Command, number: usize) ->
         CommandJournal(session).keep();
     }
     facts::record_generated(call);
-    let done = of_line(call, command.line, || carry_out(call, command, number));
+    let done = of_line(call, command.line, || take_step(call, command, number));
     facts::record_generated(call);
     if let Some(session) = &mut borrow(call.host).session {
         CommandJournal(session).offer_values(BTreeMap::new());
     }
     done
+}
+
+/// Carries out a command, unless an experiment leaves it out.
+fn take_step(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> {
+    if borrow(call.host).experiment.is_none() || command.skip.is_some() {
+        return carry_out(call, command, number);
+    }
+    let file = with(call, |following| following.name.clone())?;
+    let place = borrow(call.host).in_source(crate::Place { file, line: command.line, column: 0 });
+    let run = || {
+        carry_out(call, command, number)?;
+        let outcome = with(call, |following| following.run.outcomes.get(&number).cloned())?.unwrap_or_default();
+        Ok(result(&Exit { code: outcome.exit.unwrap_or(0), stdout: outcome.stdout, stderr: outcome.stderr }))
+    };
+    // A later directive may capture a part of the output.
+    let replace = |result: Dynamic| {
+        let printed = result.read_lock::<Map>().and_then(|fields| Some(fields.get("stdout")?.to_string()));
+        with(call, |following| following.printed.extend(printed))?;
+        Ok(result)
+    };
+    let text = command.text.lines().next().unwrap_or_default().to_owned();
+    super::leaving_out::take_step(call, place, text, run, replace).map(drop)
 }
 
 /// Runs a step, and attributes its transcript entries and its assumptions to `line` of the lesson.

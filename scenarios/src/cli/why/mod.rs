@@ -1,5 +1,7 @@
 //! `wavetank why KIND/NAME [STATE]`: what an object waits for, and when and why it reached a state.
 
+mod forms;
+
 use std::fmt::Display;
 use std::path::PathBuf;
 
@@ -12,11 +14,12 @@ use simulation::target::{Target, select_for_story};
 use wavetank_engine::kernel::Duration;
 use wavetank_reports::drawing::{ChartData, Observer};
 use wavetank_reports::story::{self, Log, NoStory, Question, Story};
-use wavetank_reports::{canvas, object_graph};
 
+use self::forms::Asked;
+use super::allow_read::AllowRead;
 use super::error::{CommandError, CommandResult};
 use super::explain::{ExplainArgs, explain};
-use super::figure::{is_bitmap, is_picture};
+use super::figure::is_picture;
 use super::which_run::WhichRun;
 use super::{FINE, print, write_stderr};
 
@@ -26,12 +29,13 @@ use super::{FINE, print, write_stderr};
 If the object is not as it should be at the end of the run, the answer begins with what it waits for: a chain of \
 objects that ends at a missing object, a field or a fault.
 
-wavetank then follows the causes in the trace backwards, from the state to the command or fault that started them. The \
-column SHARE shows each step's share of the total time. Without STATE, wavetank explains the object's latest state. For \
-a Deployment, StatefulSet or DaemonSet, that is the latest rollout of all its pods.
+For lost requests, a workload that was short of pods, or the outage of a component, wavetank runs the script again \
+without each command and fault. A step is a cause if leaving it out removes most of the trouble with three seeds. \
+These reruns write no files.
 
-For a component such as etcd, kube-scheduler-1 or kubelet/worker-1, wavetank explains its last outage. For \
-traffic/NAME, wavetank explains each burst of lost requests.
+wavetank then follows the trace backwards, from the state to the command or fault that came first. The column SHARE \
+shows each step's share of the total time. Without STATE, wavetank explains the longest trouble of an object or a \
+component, or else the object's latest state or rollout. For traffic/NAME, wavetank explains each burst of lost requests.
 
 With --scheduling, wavetank shows a scheduling attempt of a pod instead: what moved the pod into the active queue, \
 which filters rejected which nodes and why, the scores of the remaining nodes, and which pods were preempted. In a \
@@ -42,10 +46,11 @@ Examples:
   wavetank why deployment/web -o chain.svg  draw what it waits for
   wavetank why pod/web-0 Ready              what happened until the pod was ready?
   wavetank why pod/web-0 --scheduling       why is the pod on its node, or why is it pending?
-  wavetank why deployment/web --run shop    what happened in the latest rollout?
+  wavetank why deployment/web RolledOut     what happened in the latest rollout?
   wavetank why 'pods -l app=web' Ready      which pod was ready last, and why?
   wavetank why deployment/web NotReady      why did it last lose a ready pod?
-  wavetank why traffic/web                  why were requests lost?
+  wavetank why traffic/web                  which step lost the requests?
+  wavetank why traffic/web -o proof.svg     draw the run above the run without that step
   wavetank why etcd --nth 1                 what caused the first outage of etcd?
   wavetank why pod/web-0 Deleted --as mermaid -o web-0.mmd
   wavetank why node/worker-2 Unknown --as waterfall -o node.png
@@ -95,14 +100,19 @@ pub(super) struct WhyArgs {
     /// Older spelling of --run
     #[arg(long = "out", value_name = "RUN", hide = true, conflicts_with = "run")]
     older_run: Option<PathBuf>,
-    /// Write the answer to this file; a .svg or .png file gets a diagram of what the object waits for, or else a
-    /// waterfall chart. With --scheduling, draw a heatmap of the nodes into this .svg or .png file; -o may then be
+    /// Write the answer to this file; a .svg or .png file gets a diagram of what the object still waits for, or else
+    /// the proof of the cause, or else a waterfall chart. With --scheduling, draw a heatmap of the nodes into this .svg or .png file; -o may then be
     /// repeated
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Use dark colours for the picture
     #[arg(long)]
     dark: bool,
+    /// Limit on the simulated events of all reruns together; 0 makes no rerun
+    #[arg(long, value_name = "N", default_value_t = reruns::MAX_EVENTS)]
+    max_events: u64,
+    #[command(flatten)]
+    allowed: AllowRead,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -113,6 +123,10 @@ enum Shape {
     Mermaid,
     /// A chart with a bar for each step, as SVG or PNG
     Waterfall,
+    /// A diagram of what the object waits for, as SVG or PNG
+    Chain,
+    /// A chart of the run above the run without the cause, as SVG or PNG
+    Proof,
     /// Older spelling of --json
     #[value(hide = true)]
     Json,
@@ -120,10 +134,6 @@ enum Shape {
 
 /// The arguments that have no meaning with `--scheduling`.
 const OF_STATES: [&str; 4] = ["state", "nth", "all", "format"];
-/// Pixels of the PNG per unit of the SVG.
-const SCALE: f64 = 2.0;
-/// Width and font size of the waterfall, for a whole slide. [px]
-const SLIDE: (u32, f64) = (1200, 18.0);
 
 /// Runs the command.
 pub(super) fn why(args: &WhyArgs) -> CommandResult {
@@ -158,12 +168,15 @@ fn to_explain(args: &WhyArgs) -> Result<ExplainArgs, CommandError> {
 }
 
 fn answer(args: &WhyArgs) -> Result<String, CommandError> {
+    args.allowed.apply()?;
     let run = args.run.open(args.older_run.as_deref())?;
     let (log, chart_data) = read_run(&run)?;
     let log = log.with_run(&chart_data);
     let story = find_story(&log, args)?;
+    let is_unwell = story.waits.is_some() && story.waits_at >= chart_data.account().end as i64;
+    let asked = Asked { args, run: &run, story: &story, end: chart_data.account().end, is_unwell };
 
-    let bytes = shaped(&story, &run, args)?;
+    let bytes = asked.write_answer()?;
     match args.files.first() {
         None => {
             String::from_utf8(bytes).map_err(|_| CommandError::user("a PNG cannot be printed; name a file with -o"))
@@ -172,7 +185,7 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
             writer::write(path, bytes)?;
             match (args.json, is_picture(path)) {
                 (false, _) => Ok(format!("written       {}\n", path.display())),
-                (true, true) => json(&story),
+                (true, true) => asked.write_json(),
                 (true, false) => Ok(String::new()),
             }
         }
@@ -215,40 +228,6 @@ pub(super) fn log_of(run: &Stored) -> Result<Log<'_>, CommandError> {
     let mut log = Log::new(run.setup(), run.zero()).with_faults(run.known_faults());
     run.each_record(|record| log.take(record))?;
     Ok(log)
-}
-
-fn shaped(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, CommandError> {
-    let shape = match args.format {
-        Shape::Text if args.files.iter().any(|path| is_picture(path)) => Shape::Waterfall,
-        Shape::Text if args.json => Shape::Json,
-        shape => shape,
-    };
-    match shape {
-        Shape::Text => Ok(story::text(story).into_bytes()),
-        Shape::Mermaid => Ok(story::mermaid(story).into_bytes()),
-        Shape::Json => json(story).map(String::into_bytes),
-        Shape::Waterfall => draw_picture(story, run, args),
-    }
-}
-
-/// What the object waits for, or else the steps as a waterfall.
-fn draw_picture(story: &Story, run: &Stored, args: &WhyArgs) -> Result<Vec<u8>, CommandError> {
-    let theme = artifacts::charts::theme(run.folder(), &[])?;
-    let theme = if args.dark { theme.darkened() } else { theme };
-    let scene = match &story.waits {
-        Some(chain) if args.format != Shape::Waterfall => object_graph::draw_chain(chain, &theme),
-        _ => story::scene(story, &theme.with_width(SLIDE.0).with_font_size(SLIDE.1).with_smallest(SLIDE.1)),
-    };
-    let drawn = if args.files.iter().any(|path| is_bitmap(path)) {
-        canvas::png(&scene, SCALE)
-    } else {
-        canvas::svg(&scene).map(String::into_bytes)
-    };
-    Ok(drawn?)
-}
-
-fn json(story: &Story) -> Result<String, CommandError> {
-    Ok(serde_json::to_string_pretty(story)? + "\n")
 }
 
 #[cfg(test)]

@@ -1,0 +1,165 @@
+//! Measures the trouble of a story, in its own run and in runs that leave a step out.
+
+use go::humanize::{counted_with_commas, with_commas};
+use kernel::sort::SharedSort;
+
+use super::components::Component;
+use super::log::{Log, Place};
+use super::outages::{ComponentState, list_episodes};
+use super::waits::{describe_trouble, name_object};
+use crate::choosing::drawing::{About, Trouble, TroubleState};
+use crate::duration::{MINUTE, short};
+use crate::reading::account::Traffic;
+
+/// From one instant to another. [ns]
+type Period = (u64, u64);
+
+#[derive(Clone, Debug, PartialEq)]
+#[doc(hidden)]
+pub struct Gauge {
+    measured: Measured,
+    /// The trouble and its size, as a sentence without a full stop.
+    pub headline: String,
+    pub period: Period,
+    /// The time that counts. In another run the trouble may begin earlier or later, but its neighbours must stay out.
+    pub window: Period,
+    /// When the subject was created, if the script did that. [ns]
+    pub created: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Measured {
+    /// The lost requests of a stream.
+    Requests(String),
+    /// The time in a state. The holder of a lease differs between runs, so a component is known by its name.
+    State { about: About, subject: String, state: TroubleState },
+    /// The same for an outage of which the summary says nothing, because it only repeats a fault.
+    Outage { component: String, subject: String, state: ComponentState },
+}
+
+impl Gauge {
+    /// `None` for the troubles of faults and commands.
+    pub(super) fn of_trouble(log: &Log<'_>, trouble: &Trouble) -> Option<Gauge> {
+        let Trouble { stay, about, state, .. } = trouble;
+        let created = match about {
+            About::Object(name) => log.objects().iter().find(|it| name_object(it) == name.as_id())?.commits.first(),
+            About::Component(_) => None,
+            About::Traffic(_) | About::Fault | About::Command => return None,
+        };
+        let created = created.and_then(|first| u64::try_from(log.entry(*first as Place).at).ok());
+        let measured = Measured::State { about: about.clone(), subject: stay.subject.clone(), state: *state };
+
+        let mut headline = describe_trouble(trouble);
+        if !stay.has_ended {
+            headline += &format!(", for {} so far", short(trouble.measure_length()));
+        }
+        Some(Gauge { created, ..Gauge::new(log, measured, headline, stay.period)? })
+    }
+
+    pub(super) fn of_outage(
+        log: &Log<'_>,
+        component: &Component,
+        (subject, state): (&str, ComponentState),
+        headline: String,
+        period: Period,
+    ) -> Option<Gauge> {
+        let measured = Measured::Outage { component: component.name.clone(), subject: subject.to_owned(), state };
+        Gauge::new(log, measured, headline, period)
+    }
+
+    /// All losses of a stream, or those of the burst that begins at an instant. [ns]
+    pub(super) fn of_requests(log: &Log<'_>, stream: &str, burst: Option<u64>) -> Option<Gauge> {
+        let periods = find_stream(log, stream)?.loss_periods();
+        let period = match burst {
+            Some(began) => *periods.iter().min_by_key(|(start, end)| began.abs_diff(began.clamp(*start, *end)))?,
+            None => (periods.first()?.0, periods.last()?.1),
+        };
+        let mut gauge = Gauge::new(log, Measured::Requests(stream.to_owned()), String::new(), period)?;
+        let lost = counted_with_commas(gauge.measure(log, gauge.window)? as usize, "request");
+        let place = if burst.is_some() { " in this burst" } else { "" };
+        gauge.headline = format!("traffic/{stream} lost {lost}{place}");
+        Some(gauge)
+    }
+
+    fn new(log: &Log<'_>, measured: Measured, headline: String, period: Period) -> Option<Gauge> {
+        let (start, end) = period;
+        let later = end + (end - start).max(MINUTE);
+        let mut window = (0, later.min(log.run?.account().end));
+        for (other_start, other_end) in measured.list_periods(log)? {
+            if other_end < start {
+                window.0 = window.0.max(other_end.midpoint(start));
+            } else if other_start > end {
+                window.1 = window.1.min(end.midpoint(other_start));
+            }
+        }
+        Some(Gauge { measured, headline, period, window, created: None })
+    }
+
+    /// The lost requests or the nanoseconds within a window; `None` if the run does not have the subject.
+    #[doc(hidden)]
+    pub fn measure(&self, log: &Log<'_>, (from, to): Period) -> Option<u64> {
+        if let Measured::Requests(stream) = &self.measured {
+            let stream = find_stream(log, stream)?;
+            // Requests that still wait are no good news: leaving a step out may only have delayed their loss.
+            let waiting = stream.unanswered.filter(|open| open.since < to).map_or(0, |open| open.count);
+            let lost = stream.lost_in(from..to + 1)?.at_most;
+            return Some(if waiting > lost { lost + waiting } else { lost });
+        }
+
+        let mut periods = self.measured.list_periods(log)?;
+        periods.shared_sort_by_key(|period| period.0);
+        let mut length = 0;
+        let mut counted = from;
+        for (start, end) in periods {
+            length += end.min(to).saturating_sub(start.max(counted));
+            counted = counted.max(end);
+        }
+        Some(length)
+    }
+
+    /// `2,960`, or `31s`.
+    #[doc(hidden)]
+    pub fn write_size(&self, size: u64) -> String {
+        if self.counts_requests() { with_commas(size) } else { short(size) }
+    }
+
+    #[doc(hidden)]
+    pub fn counts_requests(&self) -> bool {
+        matches!(self.measured, Measured::Requests(_))
+    }
+}
+
+impl Measured {
+    /// `None` if the run does not have the subject.
+    fn list_periods(&self, log: &Log<'_>) -> Option<Vec<Period>> {
+        match self {
+            Measured::Requests(stream) => Some(find_stream(log, stream)?.loss_periods()),
+            Measured::State { about, subject, state } => {
+                let is_own = |trouble: &&Trouble| match about {
+                    About::Object(_) => trouble.about == *about,
+                    _ => trouble.stay.subject == *subject,
+                };
+                if let About::Object(name) = about {
+                    let object = log.objects().iter().find(|object| name_object(object) == name.as_id())?;
+                    // A request for an object that does not exist has a record too.
+                    if object.commits.is_empty() && log.versions_of(object).is_none() {
+                        return None;
+                    }
+                }
+                let own = log.troubles.iter().filter(is_own).filter(|trouble| trouble.state == *state);
+                Some(own.map(|trouble| trouble.stay.period).collect())
+            }
+            Measured::Outage { component, subject, state } => {
+                // Only a fault names a zone, so a run without that fault has no such component.
+                let episodes = Component::find(log, component).map(|it| list_episodes(log, &it)).unwrap_or_default();
+                let own = episodes.iter().filter(|episode| episode.subject == *subject && episode.state == *state);
+                Some(own.map(|episode| episode.find_period(log)).collect())
+            }
+        }
+    }
+}
+
+/// `None` also if the stream has sent nothing.
+fn find_stream<'l>(log: &Log<'l>, name: &str) -> Option<&'l Traffic> {
+    log.run?.account().traffic.iter().find(|stream| stream.name == name && stream.sent.is_some_and(|sent| sent > 0))
+}

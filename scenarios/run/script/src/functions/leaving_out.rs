@@ -1,0 +1,140 @@
+//! Records the steps of an [experiment](crate::experiment), and replaces those that it leaves out.
+
+use rhai::{Dynamic, Map};
+use simulation::session::{Exit, Started};
+
+use super::api_server::ClientsHandle;
+use super::commands;
+use super::load::LoadHandle;
+use super::traffic::TrafficHandle;
+use crate::call::{Call, Group};
+use crate::drive::pass_to;
+use crate::errors::{Fallible, Place};
+use crate::experiment::StepCall;
+use crate::host::{FaultHandle, borrow};
+use crate::values::Handle;
+use crate::words;
+
+/// The commands and faults that are no steps: they only read, hold other steps, or belong to an earlier step.
+const NO_STEPS: [&str; 15] = [
+    "during",
+    "end",
+    "hang_up",
+    "input",
+    "leader",
+    "metrics",
+    "next_edit",
+    "render",
+    "resilience",
+    "shuffled",
+    "step",
+    "stop",
+    "trial",
+    "webhook_answer",
+    "webhook_at",
+];
+/// The functions whose text is the command line, which stands without quotes.
+const PROGRAMS: [&str; 5] = ["curl", "etcdctl", "etcdutl", "kubectl", "shell"];
+
+/// Runs a function of the script, unless an experiment leaves the call out.
+pub(super) fn run_function(call: &Call<'_>) -> Fallible<Dynamic> {
+    let function = call.function;
+    let run = || (function.run)(call);
+    if borrow(call.host).experiment.is_none() {
+        return run();
+    }
+    // Nobody sees the charts of an experiment, and they take longer than its run.
+    if function.name == "chart" {
+        return Ok("".into());
+    }
+    // The cluster has nothing but the jobs of `submit_jobs`, so they are the subject of any question.
+    let acts =
+        matches!(function.group, Group::Commands | Group::Etcd | Group::Faults) && function.name != "submit_jobs";
+    if !acts || NO_STEPS.contains(&function.name) {
+        return run();
+    }
+    let place = borrow(call.host).in_source(call.place());
+    take_step(call, place, describe_call(call), run, |result| replace_result(call, result))
+}
+
+/// Takes a step with `run`. If the step is left out, its time passes, and `replace` gets its result in the control.
+pub(super) fn take_step(
+    call: &Call<'_>,
+    place: Place,
+    text: String,
+    run: impl FnOnce() -> Fallible<Dynamic>,
+    replace: impl FnOnce(Dynamic) -> Fallible<Dynamic>,
+) -> Fallible<Dynamic> {
+    let Some((position, replacement)) = begin_step(call, place, text) else { return run() };
+    let result = match replacement {
+        Some(StepCall { began, ended, result, .. }) => {
+            let later = borrow(call.host).now().saturating_add(ended - began);
+            let passed = if ended > began { pass_to(call, later) } else { Ok(()) };
+            passed.and_then(|()| replace(result.unwrap_or_else(|| commands::result(&Exit::default()))))
+        }
+        None => run(),
+    };
+
+    let mut host = borrow(call.host);
+    let now = host.now();
+    let experiment = host.experiment.as_mut().expect("an experiment lasts as long as its run");
+    let step = &mut experiment.record.calls[position];
+    step.ended = now;
+    step.result = result.as_ref().ok().cloned();
+    step.has_failed = result.as_ref().map_or(true, has_failed);
+    result
+}
+
+/// The position of the step in the record, and the call that replaces it. `None` if the call is no step of this run.
+fn begin_step(call: &Call<'_>, place: Place, text: String) -> Option<(usize, Option<StepCall>)> {
+    let mut host = borrow(call.host);
+    // A wait repeats the commands of its condition, and needs their real results.
+    if host.is_in_copy() || host.is_waiting {
+        return None;
+    }
+    let now = host.now();
+    let experiment = host.experiment.as_mut()?;
+    let position = experiment.begin_step((place.file, place.line, place.column), text, now);
+    Some((position, experiment.find_replacement(position)))
+}
+
+fn has_failed(result: &Dynamic) -> bool {
+    let code = result.read_lock::<Map>().and_then(|fields| fields.get("code")?.as_int().ok());
+    code.is_some_and(|code| code != 0)
+}
+
+/// A handle of the control would stand for something else in this run, so the script gets one that does nothing.
+fn replace_result(call: &Call<'_>, result: Dynamic) -> Fallible<Dynamic> {
+    if result.is::<FaultHandle>() {
+        return Ok(Dynamic::from(borrow(call.host).add_fault(Started::default(), call.place())));
+    }
+    if result.is::<Handle>() {
+        return (call.function.run)(&Call { args: vec!["kubectl version --client".into()], ..*call });
+    }
+    if result.is::<TrafficHandle>() || result.is::<LoadHandle>() || result.is::<ClientsHandle>() {
+        let handle = (call.function.run)(call)?;
+        return commands::stop(&Call { args: vec![handle.clone()], ..*call }).map(|_| handle);
+    }
+    Ok(result)
+}
+
+/// `kubectl scale deployment/web --replicas=3`, or `crash("node/worker-1")`.
+fn describe_call(call: &Call<'_>) -> String {
+    let name = call.function.name;
+    let first = call.args.first().and_then(|first| first.as_immutable_string_ref().ok().map(|text| text.to_string()));
+    if let Some(line) = first.filter(|_| PROGRAMS.contains(&name)) {
+        let line = line.trim().lines().next().unwrap_or_default();
+        let is_whole = name == "shell" || line.split(' ').next() == Some(name);
+        return if is_whole { line.to_owned() } else { format!("{name} {line}") };
+    }
+    format!("{name}({})", Vec::from_iter(call.args.iter().map(describe_argument)).join(", "))
+}
+
+fn describe_argument(argument: &Dynamic) -> String {
+    match argument.as_immutable_string_ref() {
+        // A manifest is too long, and may be that of a Secret.
+        Ok(text) if !text.contains(['\n', '{']) => format!("\"{}\"", words::one_line(&text)),
+        Err(_) if argument.is_int() || argument.is_float() || argument.is_bool() => argument.to_string(),
+        _ => "…".to_owned(),
+    }
+}
