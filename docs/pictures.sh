@@ -46,6 +46,10 @@ cp "$out/sweep/bands.svg" docs/sweep-bands.svg
 "$program" run -q scripts/lab/04-scheduler.rhai --format trace --out "$out/scheduler" >/dev/null
 "$program" why pod/high-cpu-pod --scheduling --run "$out/scheduler" -o docs/why-this-node.svg >/dev/null
 
+sed -n '/example: file typo.rhai/,/^...$/p' docs/guides/why.md | sed '1,2d;$d' >"$out/typo.rhai"
+"$program" run -q "$out/typo.rhai" --out "$out/typo" >/dev/null
+"$program" why traffic/web --run "$out/typo" -o docs/why-proof.svg >/dev/null
+
 "$program" new "$out/cluster" --template sample-cluster >/dev/null
 "$program" check "$out/cluster.yaml" --out "$out/check" >/dev/null
 cp "$out/check/check.svg" docs/check.svg

@@ -133,7 +133,7 @@ fn a_fault_at_the_end_of_a_period_is_not_counted_in_it() {
 fn a_run_that_ends_at_the_change_it_waited_for_has_that_change() {
     let run = run(r#"cluster(); kubectl("run a --image=nginx"); run_until(|| get("pod", "a").ready, "1m");"#);
     let text = draw(&run, &Request::default()).description;
-    assert!(text.contains("kubectl run led to the new pod a, which was ready "), "{text}");
+    assert!(text.contains("pod/a: ready after "), "{text}");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn a_section_is_about_its_own_commands_and_one_that_only_reads_has_no_chart() {
     ));
     let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
     let finding = |from, to| sections.finding(from * SECOND, to * SECOND).unwrap_or_default();
-    assert!(finding(0, 10).starts_with("kubectl create deployment/web led to "), "{}", finding(0, 10));
+    assert!(finding(0, 10).starts_with("deployment/web: 3 new pods, the slowest ready after "), "{}", finding(0, 10));
     assert!(finding(10, 20).contains("(3 of 5 at the lowest)"), "{}", finding(10, 20));
     assert_eq!([finding(20, 30), finding(12, 12), finding(40, 50)], ["", "", ""]);
     for size in Size::ALL {

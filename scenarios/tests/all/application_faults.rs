@@ -107,7 +107,7 @@ fn a_fault_is_in_the_account_the_snapshot_and_the_figure() {
     let account: serde_json::Value = serde_json::from_str(&folder.read("run/account.json")).unwrap();
     assert_eq!(account["account"]["faults"][0]["targets"], serde_json::json!({"pods": [{"pods": "deployment/db"}]}));
     assert!(folder.read("run/timeline.svg").contains(">answer 50 % of requests with 500<"));
-    folder.run("chart --run run -o f.svg").says("50 % of requests with 500” led to lost requests");
+    folder.run("chart --run run -o f.svg").says("requests lost (the program answers with status 500)");
 
     folder.run("test x.rhai --update").ends(0);
     assert!(folder.read("x.snapshot").contains("pods of deployment/db answer 50 % of requests with 500"));

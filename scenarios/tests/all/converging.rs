@@ -261,7 +261,7 @@ fn a_rule_replaces_a_step_and_the_review_says_what_happens_without_it() {
     let sections = [("Stop the scheduler", commands.as_str())];
     let folder = course("", &sections);
     folder.run("book").says("with problems");
-    assert!(folder.read("site/review.html").contains("kubectl run led to the new pod web"));
+    assert!(folder.read("site/review.html").contains("pod/web: ready after "));
 
     let stop = "docker exec kind-control-plane mv /etc/kubernetes/manifests/kube-scheduler.yaml /tmp && sleep 30";
     let rule = format!(r#"{{ command = "kubectl delete", replace = "{stop}", reason = "that is a mirror pod" }}"#);

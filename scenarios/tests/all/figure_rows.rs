@@ -245,7 +245,7 @@ fn an_outage_of_the_api_server_is_not_blamed_for_a_crashed_container() {
         let down = crash("kube-apiserver"); run_for("10s");
         kill_container("deployment/web"); run_for("20s"); down.end(); run_for("30s"); chart();"#;
     let texts = draws("bystander", &format!("{WEB}{script}"), &["|restart|", "|exit 137|"]);
-    assert!(!texts.contains("crashes” led to"), "{texts}");
+    assert!(!texts.contains("” led to"), "{texts}");
 }
 
 #[test]

@@ -97,6 +97,7 @@ mod recorded_verdicts;
 #[cfg(unix)]
 mod rendering;
 mod repositories;
+mod reruns;
 mod run_summary;
 mod saved_clusters;
 mod saved_sources;

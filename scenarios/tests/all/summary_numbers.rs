@@ -1,9 +1,11 @@
 //! Each number in a subtitle, and in the sentences with which a run ends, is the fact that it names.
 
+use std::collections::BTreeMap;
+
 use regex::{Captures, Regex};
 use serde_json::Value;
 use wavetank_engine::kernel::Seed;
-use wavetank_reports::account::{Account, LossCause, NodeState};
+use wavetank_reports::account::{Account, LossCause};
 
 use crate::figure_numbers::list_marks;
 use crate::folder::Folder;
@@ -11,7 +13,7 @@ use crate::folder::Folder;
 const SECOND: f64 = 1e9;
 
 /// The sentences that have numbers, with the name of a fact in place of each number, and all nouns in the singular.
-const SENTENCES: [&str; 20] = [
+const SENTENCES: [&str; 17] = [
     "fault “.*”: still active",
     "fault “.*”: active for FAULT",
     "deployment/web: READY of DESIRED pod ready at the end",
@@ -22,12 +24,9 @@ const SENTENCES: [&str; 20] = [
     "deployment/web: MISSING evicted pod",
     "kube-controller-manager: without a leader for LEADING",
     "kubectl (expose|scale): WRITES accepted write .*",
-    "kubectl .* led to the new pod .*, which was ready STARTED later",
-    "kubectl .* led to the deletion of pod .* DELETED later",
-    ".* led to node/worker-1 becoming NotReady NOTICED later",
-    ".* led to pod .* becoming not ready UNREADY later",
-    "kubectl scale .* led to lost request of traffic/web SINCE_SCALE later",
-    ".* led to lost request of traffic/web FIRST_LOSS later",
+    "deployment/web: CREATED new pod, (the slowest )?ready after SLOWEST",
+    "deployment/web: CREATED new pod, (the slowest )?ready after SLOWEST; DELETED deleted pod",
+    "deployment/web: DELETED deleted pod",
     "traffic/web: LOST request lost .[a-z][^;]*",
     "traffic/web: LOST request lost .NOT_LISTENING: the pod's[^;]*; NO_ENDPOINTS: the proxy[^;]*",
     "traffic/web: LOST request lost .NOT_LISTENING: .*; ERRORS: the program answers with status 503; NO_ENDPOINTS: .*",
@@ -61,13 +60,8 @@ fn say_time(length: u64) -> String {
     }
 }
 
-/// A subtitle has only the last part of a pod's name.
-fn is_named(record: &Value, sentence: &str) -> bool {
-    record["object"].as_str().and_then(|name| name.rsplit('-').next()).is_some_and(|end| sentence.contains(end))
-}
-
 impl Facts {
-    fn look_up(&self, name: &str, sentence: &str) -> String {
+    fn look_up(&self, name: &str) -> String {
         let Facts { account, start, .. } = self;
         let web = account.workload("deployment/web").unwrap();
         let (_, pods) = *web.pods.changes().last().unwrap();
@@ -82,19 +76,9 @@ impl Facts {
             "WRITES" => "1".to_owned(),
             "HELD" => say_time(web.waits.values().flatten().map(|wait| wait.time_in(account.whole())).sum()),
             "LEADING" => say_time(self.list_instants(|it| it["what"] == "leading")[0] - start),
-            "STARTED" => {
-                say_time(self.list_instants(|it| it["ready"] == true && it["deleting"] == false).pop().unwrap() - start)
-            }
-            "UNREADY" => say_time(self.list_instants(|it| it["ready"] == false)[0] - start),
-            "DELETED" => {
-                let deleted = self.list_instants(|it| it["deleting"] == true && is_named(it, sentence))[0];
-                say_time(deleted - self.list_instants(|it| it["what"] == "command")[0])
-            }
-            "FIRST_LOSS" => say_time(self.list_instants(|it| it["step"] == "loses")[0] - start),
-            "SINCE_SCALE" => {
-                let lost = self.list_instants(|it| it["step"] == "loses").pop().unwrap();
-                say_time(lost - self.list_instants(|it| it["what"] == "command")[0])
-            }
+            "CREATED" => self.list_starts().len().to_string(),
+            "SLOWEST" => say_time(self.list_starts().into_iter().max().unwrap()),
+            "DELETED" => self.find_first_instants(|it| it["deleting"] == true).len().to_string(),
             "WATCHED" => say_time(account.end - start),
             "SHORT" => {
                 let mut turns = Vec::from_iter(web.pods.changes().iter().map(|(at, pods)| (*at, pods.is_short())));
@@ -103,10 +87,6 @@ impl Facts {
                 say_time(shortages.map(|pair| pair[1].0 - pair[0].0).max().unwrap())
             }
             "FAULT" => say_time(account.faults[0].ended.unwrap() - account.faults[0].began),
-            "NOTICED" => {
-                let mut states = account.nodes["worker-1"].state.changes().iter();
-                say_time(states.find(|(_, state)| *state == NodeState::NotReady).unwrap().0 - start)
-            }
             "KILLED" => web.restarts.keys().next().unwrap().exit_code.unwrap().to_string(),
             "LOST" => self.count_lost(|_| true),
             "ERRORS" => self.count_lost(|cause| cause == Some(LossCause::ServerError(503))),
@@ -120,6 +100,22 @@ impl Facts {
     fn count_lost(&self, is_meant: fn(Option<LossCause>) -> bool) -> String {
         let lost = self.account.traffic[0].lost.iter().filter(|(why, _)| is_meant(why.cause));
         go::humanize::with_commas(lost.map(|(_, batches)| batches.count(self.account.whole()).at_most).sum())
+    }
+
+    /// For each pod, its first record of some sort from the action on.
+    fn find_first_instants(&self, is_meant: impl Fn(&Value) -> bool) -> BTreeMap<&str, u64> {
+        let mut instants = BTreeMap::new();
+        for record in self.trace.iter().filter(|record| is_meant(record) && record["t"].as_u64() >= Some(self.start)) {
+            instants.entry(record["object"].as_str().unwrap()).or_insert(record["t"].as_u64().unwrap());
+        }
+        instants
+    }
+
+    /// How long each new pod took to become ready.
+    fn list_starts(&self) -> Vec<u64> {
+        let ready = self.find_first_instants(|it| it["ready"] == true && it["deleting"] == false);
+        let created = self.find_first_instants(|it| it["change"] == "created" && it["ready"] == false);
+        created.iter().map(|(pod, at)| ready[pod] - at).collect()
     }
 
     /// Of the records from the action on.
@@ -138,12 +134,7 @@ impl Facts {
             });
             let Some(numbers) = Regex::new(&format!("^{named}$")).unwrap().captures(&singular) else { continue };
             for name in fact.find_iter(pattern) {
-                assert_eq!(
-                    numbers[name.as_str()],
-                    self.look_up(name.as_str(), sentence),
-                    "{} in {sentence:?}",
-                    name.as_str()
-                );
+                assert_eq!(numbers[name.as_str()], self.look_up(name.as_str()), "{} in {sentence:?}", name.as_str());
             }
             return fact.find_iter(pattern).count();
         }
@@ -164,9 +155,12 @@ fn play(name: &str, seed: u64, replicas: u64, preparation: &str, action: &str) -
     let run = folder.run("run -q x.rhai --format trace,csv --out run").ends(0);
     let (_, ending) = run.stdout.split_once("what happened").unwrap();
     let instant = Regex::new(r", (at|from|since) [\d.]+s$").unwrap();
-    let mut sentences = Vec::from_iter(
+    let mut whole_run = Vec::from_iter(
         ending.lines().map_while(|line| Some(instant.replace(line.trim().strip_suffix('.')?, "").into_owned())),
     );
+    // These count the pods of the set-up too, which the subtitle leaves out.
+    whole_run.retain(|sentence| !sentence.contains(" new pod"));
+    let mut sentences = whole_run;
     for line in folder.run("chart --run run --describe").ends(0).stdout.lines() {
         if let Some(("subtitle", text)) = line.split_once(" = ") {
             sentences.extend(text.trim_matches('"').split(" · ").map(str::to_owned));
@@ -213,11 +207,8 @@ fn the_numbers_of_faults_are_the_facts_that_they_name() {
 }
 
 #[test]
-#[should_panic(expected = "STARTED in")]
+#[should_panic(expected = "SLOWEST in")]
 fn the_time_between_two_other_instants_is_noticed() {
     let (facts, _) = play("wrong", 1, 2, "", r#"kubectl("scale deployment web --replicas=3"); run_for("9s");"#);
-    facts.check_sentence(&format!(
-        "kubectl scale led to the new pod a, which was ready {} later",
-        facts.look_up("WATCHED", "")
-    ));
+    facts.check_sentence(&format!("deployment/web: 1 new pod, ready after {}", facts.look_up("WATCHED")));
 }

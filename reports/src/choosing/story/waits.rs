@@ -78,7 +78,7 @@ pub(super) fn choose_trouble(
 
     let count = troubles.len();
     let nth = question.nth.unwrap_or(count);
-    let times = format!("{} was {} {}", troubles[0].stay.subject, troubles[0].stay.state, counted(count, "time"));
+    let times = format!("{} {} {}", troubles[0].stay.subject, troubles[0].write_past_state(), counted(count, "time"));
     let Some(trouble) = nth.checked_sub(1).and_then(|place| troubles.get(place)) else {
         return Err(NoStory::new(format!("{times}; count from 1")));
     };
@@ -118,7 +118,7 @@ pub(super) fn find_longest<'t>(troubles: impl Iterator<Item = &'t Trouble>) -> O
 }
 
 pub(super) fn describe_trouble(trouble: &Trouble) -> String {
-    format!("{} was {} {}", trouble.stay.subject, trouble.stay.state, describe_period(trouble))
+    format!("{} {} {}", trouble.stay.subject, trouble.write_past_state(), describe_period(trouble))
 }
 
 /// `from 5.745s for 31s`, with what the summary adds in parentheses.

@@ -15,4 +15,4 @@ pub use answer::Answer;
 pub use search::{Proof, Search};
 
 /// The default limit on the events of all reruns together.
-pub const MAX_EVENTS: u64 = 2_000_000;
+pub const MAX_EVENTS: u64 = 5_000_000;

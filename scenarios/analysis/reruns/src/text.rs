@@ -34,20 +34,21 @@ impl Answer {
     /// The answer together with the story of its trouble. If the subject `is_unwell` at the end of the run, what it
     /// waits for must stay among the first lines.
     pub fn write_text(&self, story: &Story, gauge: &Gauge, is_unwell: bool) -> String {
-        let mut text = format!("{}.\n{}\n", self.trouble, self.write_verdict(gauge));
-        if let Some(chain) = story.waits.as_ref().filter(|_| is_unwell && self.has_cause()) {
-            text += &(chain.write_briefly().join("\n") + "\n");
-        }
-        if !self.steps.is_empty() {
-            text += &format!("\n{}", self.write_table(gauge));
-        }
-        text.extend(self.write_limit());
+        let verdict = format!("{}.\n{}\n", self.trouble, self.write_verdict(gauge));
+        let mut table = if self.steps.is_empty() { String::new() } else { format!("\n{}", self.write_table(gauge)) };
+        table.extend(self.write_limit());
+        let steps = story::text(story);
 
-        let story = story::text(story);
-        if is_unwell && !self.has_cause() || self.verdict == Verdict::NoRecipe {
-            format!("{story}\n{text}")
+        let Some(chain) = story.waits.as_ref().filter(|_| is_unwell) else {
+            let is_tested = self.verdict != Verdict::NoRecipe;
+            return if is_tested { format!("{verdict}{table}\n{steps}") } else { format!("{steps}\n{verdict}") };
+        };
+        // If the chain has one end, the other step of a pair has only caused a similar trouble, which is over.
+        let is_exact = self.verdict == Verdict::Steps || gauge.counts_requests() || chain.list_ends().len() > 1;
+        if self.has_cause() && is_exact {
+            format!("{verdict}{}\n\n{steps}{table}", chain.write_briefly().join("\n"))
         } else {
-            format!("{text}\n{story}")
+            format!("{steps}\n{verdict}{table}")
         }
     }
 

@@ -162,6 +162,41 @@ pub(super) fn count_incidents(facts: &Facts, period: Period, explained: &BTreeSe
     statements
 }
 
+/// What there is to say of a period without trouble: how long new pods took, and how many pods were deleted.
+pub(super) fn count_changed_pods(facts: &Facts, period: Period) -> Vec<Statement> {
+    let mut statements = Vec::new();
+    for workload in facts.workloads.iter().filter(|workload| !workload.is_system()) {
+        let mut starts = Vec::new();
+        let mut deleted = 0;
+        for pod in &workload.pods {
+            let ((created, _), first_state) = pod.states[0];
+            if let Some((ready, _)) = pod.first(State::Ready)
+                && first_state != State::Ready
+                && within(created, period)
+                && within(ready, period)
+            {
+                starts.push(ready - created);
+            }
+            deleted += usize::from(pod.first(State::Terminating).is_some_and(|(since, _)| within(since, period)));
+        }
+
+        let is_pod = workload.kind == Kind::Pod;
+        let mut parts = Vec::from_iter(starts.iter().max().map(|slowest| match starts.len() {
+            1 if is_pod => format!("ready after {}", words::time(*slowest)),
+            1 => format!("1 new pod, ready after {}", words::time(*slowest)),
+            count => format!("{}, the slowest ready after {}", words::count(count, "new pod"), words::time(*slowest)),
+        }));
+        if deleted > 0 {
+            parts.push(if is_pod { "deleted".to_owned() } else { words::count(deleted, "deleted pod") });
+        }
+        if !parts.is_empty() {
+            statements.push(state_count(workload.name_with_kind(), parts.join("; "), None));
+        }
+    }
+    statements.truncate(MAX_ALIKE);
+    statements
+}
+
 /// The peaks of the metrics that a chart of the period would show.
 pub(super) fn count_peaks(facts: &Facts, period: Period) -> Vec<Statement> {
     let size = rows::find_database_peak(facts, period)

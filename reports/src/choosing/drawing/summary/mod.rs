@@ -60,6 +60,9 @@ impl Summary {
         // The chain of a lasting trouble says more than the counts of its restarts or refusals.
         let explained = BTreeSet::from_iter(lasting.iter().map(|trouble| trouble.stay.subject.as_str()));
         summary.statements.extend(counts::count_incidents(facts, period, &explained));
+        if troubles.iter().all(|trouble| trouble.about == About::Fault) {
+            summary.statements.extend(counts::count_changed_pods(facts, period));
+        }
         summary
     }
 

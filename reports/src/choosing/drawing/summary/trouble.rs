@@ -88,11 +88,15 @@ impl TroubleState {
         match self {
             TroubleState::Pressure(_) => format!("under {name}"),
             TroubleState::NotReady if kind == "Node" => name.to_owned(),
-            TroubleState::Failing | TroubleState::Pending if !matches!(kind, "Pod" | "PersistentVolumeClaim") => {
-                format!("with a {words} pod")
-            }
+            _ if self.is_of_pod(about) => format!("with a {words} pod"),
             _ => words.to_owned(),
         }
+    }
+
+    /// Whether the state is not that of the subject, but of one of its pods.
+    fn is_of_pod(self, about: &About) -> bool {
+        let has_pods = matches!(about, About::Object(it) if !matches!(&*it.kind, "Pod" | "PersistentVolumeClaim"));
+        has_pods && matches!(self, TroubleState::Failing | TroubleState::Pending)
     }
 }
 
@@ -106,6 +110,14 @@ impl Trouble {
         let names = [self.state.name(), &self.stay.state];
         let mut names = names.into_iter().chain(self.reasons.iter().map(String::as_str));
         names.any(|name| name.eq_ignore_ascii_case(state.trim().trim_start_matches("still ")))
+    }
+
+    /// `was short of ready pods`, or `had a failing pod`.
+    pub fn write_past_state(&self) -> String {
+        if self.state.is_of_pod(&self.about) {
+            return format!("had a {} pod", self.state.spell().1);
+        }
+        format!("was {}", self.stay.state)
     }
 
     /// [ns]
