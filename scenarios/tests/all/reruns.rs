@@ -109,9 +109,23 @@ fn each_sort_of_script_gets_its_cause() {
             run_for("20s");"#,
         ),
         (
+            "a command that only shifts the placement",
+            "deployment/lone",
+            r#"kubectl("run other --image=nginx:1.27"); run_for("3s");
+            kubectl("create deployment lone --image=nginx:1.27"); run_for("5s");
+            during("20s", || crash("node/worker-2")); run_for("40s");"#,
+        ),
+        (
+            "two separate bursts",
+            "traffic/web",
+            r#"during("6s", || fail_requests("deployment/web", 1.0, 503)); run_for("20s");
+            during("12s", || fail_requests("deployment/web", 1.0, 503)); run_for("20s");"#,
+        ),
+        (
             "the value of a Secret stays hidden",
             "traffic/web",
             r#"kubectl("create secret generic db --from-literal=password=correct-horse");
+            kubectl("create configmap copy --from-literal=a=correct-horse");
             during("5s", || hang("1 of deployment/web")); run_for("10s");"#,
         ),
     ];

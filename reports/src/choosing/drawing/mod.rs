@@ -3,7 +3,7 @@
 //! An [`Observer`] reads the records once. The resulting [`ChartData`] draws the chart of the whole run or of a part.
 //!
 //! * `facts` – the numbers of the account; from the records, commands, single pods and what components did.
-//! * `summary` – what happened, in statements of three forms.
+//! * `summary` – what happened, in statements of two forms.
 //! * `waits` – what an object waits for.
 //! * `frame` – the time that is shown; `rows` – every row of a run, and those that have changed.
 //! * `figure` – the description of a chart, by an author or by these rules, and its way to the model.

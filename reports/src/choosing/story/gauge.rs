@@ -76,7 +76,11 @@ impl Gauge {
         };
         let mut gauge = Gauge::new(log, Measured::Requests(stream.to_owned()), String::new(), period)?;
         let lost = counted_with_commas(gauge.measure(log, gauge.window)? as usize, "request");
-        let place = if burst.is_some() { " in this burst" } else { "" };
+        let place = match (burst, periods.len()) {
+            (_, 1) => String::new(),
+            (Some(_), _) => " in this burst".to_owned(),
+            (None, count) => format!(" in {count} bursts"),
+        };
         gauge.headline = format!("traffic/{stream} lost {lost}{place}");
         Some(gauge)
     }
@@ -86,9 +90,9 @@ impl Gauge {
         let later = end + (end - start).max(MINUTE);
         let mut window = (0, later.min(log.run?.account().end));
         for (other_start, other_end) in measured.list_periods(log)? {
-            if other_end < start {
+            if other_start < start && other_end <= start {
                 window.0 = window.0.max(other_end.midpoint(start));
-            } else if other_start > end {
+            } else if other_start >= end && other_end > end {
                 window.1 = window.1.min(end.midpoint(other_start));
             }
         }

@@ -449,7 +449,13 @@ fn tell_past_trouble(log: &Log<'_>, trouble: &Trouble, latest: Option<Story>, al
         }
         _ => waits::explain_trouble(log, trouble, all),
     };
-    story.note = if trouble.stay.has_ended { "This was its longest trouble".to_owned() } else { String::new() };
+    let alike = log.troubles.iter().filter(|other| other.about == trouble.about && other.state == trouble.state);
+    if let count @ 2.. = alike.count() {
+        let state = trouble.state.name();
+        story
+            .choices
+            .push(format!("This is the longest of {count} such troubles; choose another with {state} --nth N."));
+    }
     story
 }
 

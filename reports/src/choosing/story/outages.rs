@@ -118,7 +118,7 @@ fn choose_outage(log: &Log<'_>, outages: &[Episode], trouble: Option<&Trouble>) 
         let (start, end) = outage.find_period(log);
         let is_same = outage.find_trouble(log).zip(trouble).is_some_and(|(own, other)| own.stay == other.stay);
         let distance = trouble.map(|trouble| trouble.stay.period.0.abs_diff(start));
-        (is_same, Reverse(distance), outage.state != ComponentState::Disturbed, end - start)
+        (is_same, Reverse(distance), outage.state != ComponentState::Disturbed, outage.ended.is_none(), end - start)
     };
     (1..).zip(outages).max_by_key(|(_, outage)| rank(outage)).map_or(0, |(number, _)| number)
 }

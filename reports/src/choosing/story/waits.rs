@@ -111,10 +111,11 @@ pub(super) fn explain_trouble(log: &Log<'_>, trouble: &Trouble, all: bool) -> St
     story.with_waits(diagnose_name(log, object.as_id(), if stay.has_ended { start.midpoint(end) } else { end }))
 }
 
-/// Of equally long troubles, the one whose state says most. Less than a second is no trouble, as in the summary.
+/// A trouble that lasts comes first. Of equally long ones, that whose state says most. Less than a second is no
+/// trouble, as in the summary.
 pub(super) fn find_longest<'t>(troubles: impl Iterator<Item = &'t Trouble>) -> Option<&'t Trouble> {
     let noticeable = troubles.filter(|trouble| trouble.measure_length() >= SECOND);
-    noticeable.min_by_key(|trouble| (Reverse(trouble.measure_length()), trouble.state))
+    noticeable.min_by_key(|trouble| (trouble.stay.has_ended, Reverse(trouble.measure_length()), trouble.state))
 }
 
 pub(super) fn describe_trouble(trouble: &Trouble) -> String {

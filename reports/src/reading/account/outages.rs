@@ -3,7 +3,7 @@
 use diagnosis::{Outage, Part};
 
 use super::{Account, Fault, FaultKind, Nanos, Target};
-use crate::duration::{SECOND, decimal};
+use crate::duration::{MILLISECOND, SECOND, decimal};
 
 impl Account {
     /// The faults that are active at an instant, and what is wrong with etcd then.
@@ -14,7 +14,10 @@ impl Account {
             if fault.began <= at && fault.ended.is_none_or(|ended| at < ended) {
                 outages.push(Outage {
                     subject: format!("fault “{}”", fault.label),
-                    text: format!("has been active since {}s", decimal(fault.began, SECOND, 3)),
+                    text: format!(
+                        "has been active since {}s",
+                        decimal(fault.began / MILLISECOND * MILLISECOND, SECOND, 3)
+                    ),
                     parts: list_parts(fault),
                 });
             }

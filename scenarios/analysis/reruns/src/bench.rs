@@ -32,6 +32,7 @@ pub(crate) struct Trial {
     pub seed: u64,
     pub record: Arc<StepRecord>,
     pub left_out: BTreeSet<CallId>,
+    pub has_random_placement: bool,
 }
 
 pub(crate) struct Rerun {
@@ -57,7 +58,7 @@ pub(crate) struct Bench<'a> {
 
 impl Control {
     pub fn leave_out(&self, calls: BTreeSet<CallId>) -> Trial {
-        Trial { seed: self.seed, record: self.record.clone(), left_out: calls }
+        Trial { seed: self.seed, record: self.record.clone(), left_out: calls, has_random_placement: false }
     }
 }
 
@@ -88,6 +89,7 @@ impl Bench<'_> {
             control: Some(trial.record),
             end: Some(self.describe_moment(end)),
             max_events: self.events.saturating_mul(MAX_GROWTH).max(MIN_EVENTS),
+            has_random_placement: trial.has_random_placement,
         };
         script::run_experiment(&UserFiles::real(), &self.script, &options, plan)
     }

@@ -15,7 +15,7 @@ use simulation::session::Session;
 use wavetank_reports::story::Gauge;
 
 use crate::answer::{Answer, Outcome, Role, Row, Verdict};
-use crate::bench::{Bench, Control, measure_trouble};
+use crate::bench::{Bench, Control, Trial, measure_trouble};
 use crate::steps::{Step, list_steps};
 
 /// The seeds besides the run's own that must have the trouble, and agree.
@@ -38,11 +38,14 @@ pub struct Search<'a> {
     pub progress: &'a (dyn Fn() + Sync),
 }
 
-/// The whole run without its cause.
+/// The whole run with and without its cause. A stored run may lack what the chart needs, so it is made again too.
 pub struct Proof {
     /// Such as `without drill.rhai:12`.
     pub name: String,
-    pub session: Session,
+    pub with: Session,
+    pub without: Session,
+    /// Whether a command is left out.
+    pub is_about_command: bool,
 }
 
 struct Searching<'a> {
@@ -169,7 +172,36 @@ impl Searching<'_> {
                 self.confirm(&self.list_calls(&[*step]))
             };
         }
+        self.acquit_shifted_placement();
         self.steps.iter().any(|step| step.row.role == Role::Cause)
+    }
+
+    /// A pod of another workload can push the subject's pod onto the node that fails, and does so with every seed.
+    /// Such a command seems to be needed beside the real cause.
+    fn acquit_shifted_placement(&mut self) {
+        let causes = self.list_nearest(|step| step.row.role == Role::Cause);
+        // The nearest stays, so that a cause remains.
+        let kept = causes.iter().find(|step| !self.steps[**step].is_command).or(causes.first()).copied();
+        for step in causes {
+            if Some(step) == kept || !self.steps[step].is_command {
+                continue;
+            }
+            if self.bench.count_affordable() < MORE_SEEDS {
+                self.steps[step].row.role = Role::NotTried;
+                continue;
+            }
+            let original = &self.bench.original;
+            let size = original.size;
+            let trials = (1..=MORE_SEEDS as u64).map(|offset| Trial {
+                seed: original.seed.wrapping_add(offset),
+                has_random_placement: true,
+                ..original.leave_out(self.list_calls(&[step]))
+            });
+            let reruns = self.bench.run_all(trials.collect());
+            if reruns.iter().filter_map(|rerun| rerun.outcome.size()).any(|left| !is_mostly_removed(left, size)) {
+                self.steps[step].row.role = Role::DependsOnPlacement;
+            }
+        }
     }
 
     fn try_pairs(&mut self) -> Verdict {
@@ -329,9 +361,14 @@ impl Searching<'_> {
         } else if causes.is_empty() {
             return None;
         }
-        let (run, ..) = self.bench.run_until(self.bench.original.leave_out(self.list_calls(&causes)), end);
+        let run = |steps: &[usize]| self.bench.run_until(self.bench.original.leave_out(self.list_calls(steps)), end).0;
         let places = Vec::from_iter(causes.iter().map(|step| self.steps[*step].row.write_place()));
-        Some(Proof { name: format!("without {}", places.join(" and ")), session: run.session? })
+        Some(Proof {
+            name: format!("without {}", places.join(" and ")),
+            with: run(&[]).session?,
+            without: run(&causes).session?,
+            is_about_command: causes.iter().any(|step| self.steps[*step].is_command),
+        })
     }
 }
 

@@ -20,6 +20,7 @@ pub(crate) struct Step {
     pub distance: u64,
     /// Whether it stands for all turns of a loop, each of which is also a step.
     pub is_sum: bool,
+    pub is_command: bool,
 }
 
 /// The calls of one site with the same text are one step. The calls of a loop together are another, because each
@@ -68,5 +69,6 @@ fn make_step(calls: &[(usize, &StepCall)], gauge: &Gauge) -> Step {
         position,
         distance: calls.iter().map(|(_, call)| call.began.abs_diff(gauge.period.0)).min().unwrap_or_default(),
         is_sum: false,
+        is_command: first.is_command,
     }
 }

@@ -54,6 +54,21 @@ impl Answer {
 
     /// The second line.
     pub fn write_verdict(&self, gauge: &Gauge) -> String {
+        let mut verdict = self.write_finding(gauge);
+        if self.has_cause() && !self.list_rows(Role::NotTried).is_empty() {
+            verdict += " Not all steps were tested.";
+        } else if self.has_cause() && self.steps.iter().any(|row| self.is_partial_cause(row)) {
+            verdict += " The table has steps that explain a smaller part.";
+        }
+        verdict
+    }
+
+    /// Leaving out an innocent step changes a size by up to 15 %.
+    fn is_partial_cause(&self, row: &Row) -> bool {
+        row.role == Role::NotProven && row.find_size().zip(self.size).is_some_and(|(left, size)| left < size - size / 4)
+    }
+
+    fn write_finding(&self, gauge: &Gauge) -> String {
         let size = gauge.write_size(self.size.unwrap_or_default());
         let causes = self.list_rows(Role::Cause);
         let write_left = |row: &Row| gauge.write_size(row.find_size().unwrap_or_default());
@@ -99,7 +114,7 @@ impl Answer {
             }
             (Verdict::TooLarge, _) => {
                 let events = with_commas(self.events);
-                format!("No step was tested: the run has {events} events, and each rerun would have as many.")
+                format!("No step was tested: the run has {events} events, and a proof takes at least six such runs.")
             }
         }
     }
@@ -107,7 +122,7 @@ impl Answer {
     fn write_no_step(&self) -> String {
         let has = |role: Role| self.steps.iter().any(|row| row.role == role);
         let why = if has(Role::TroubleIsRare) {
-            ": the trouble is rare with other seeds"
+            ": few other seeds have the trouble. It may need luck, or the script may name a generated pod"
         } else if has(Role::DependsOnSeed) {
             ": the seeds disagree"
         } else if has(Role::NotTried) || self.untried_pairs > 0 {
@@ -127,7 +142,9 @@ impl Answer {
         ]);
         for row in &self.steps {
             let size = row.find_size().map_or(String::new(), |size| gauge.write_size(size));
-            table.row([row.write_place(), row.write_text(), size, write_remark(row)]);
+            let remark =
+                if self.is_partial_cause(row) { "a part, with this seed".to_owned() } else { write_remark(row) };
+            table.row([row.write_place(), row.write_text(), size, remark]);
         }
         table
     }
@@ -160,6 +177,7 @@ fn write_remark(row: &Row) -> String {
         (Role::PreparesCause, _) => "no cause: a later step needs it",
         (Role::AfterTrouble, _) => "after the trouble",
         (Role::DependsOnSeed, _) => "not so with other seeds",
+        (Role::DependsOnPlacement, _) => "no cause: it only shifts pods to other nodes",
         (Role::TroubleIsRare, _) => "too few other seeds have the trouble",
         (Role::NotTried, None) => "not tried",
         (Role::NotTried, Some(_)) => "not tried with other seeds",

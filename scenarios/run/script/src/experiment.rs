@@ -28,6 +28,8 @@ pub struct StepCall {
     pub began: Nanos,
     /// When the script went on.
     pub ended: Nanos,
+    /// If not, it is a fault.
+    pub is_command: bool,
     /// Whether the command has ended with an error.
     pub has_failed: bool,
     /// What the script got; `None` if the call has not returned.
@@ -62,6 +64,8 @@ pub struct Experiment {
     /// The run ends then, whether the script ends earlier or later.
     pub end: Option<Moment>,
     pub max_events: u64,
+    /// Whether the seed chooses among equal nodes. By default, every seed puts a pod on the same node.
+    pub has_random_placement: bool,
 }
 
 /// Why an experiment has stopped its script.
@@ -108,12 +112,20 @@ impl StepRecord {
 
 impl Experimenting {
     /// Records the start of a step; returns its position in the record.
-    pub fn begin_step(&mut self, site: Site, text: String, now: Nanos) -> usize {
+    pub fn begin_step(&mut self, site: Site, text: String, is_command: bool, now: Nanos) -> usize {
         let position = self.record.calls.len();
         let positions = self.record.positions.entry(site.clone()).or_default();
         let id = CallId { site, number: positions.len() };
         positions.push(position);
-        self.record.calls.push(StepCall { id, text, began: now, ended: now, has_failed: false, result: None });
+        self.record.calls.push(StepCall {
+            id,
+            text,
+            began: now,
+            ended: now,
+            is_command,
+            has_failed: false,
+            result: None,
+        });
         position
     }
 

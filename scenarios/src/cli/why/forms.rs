@@ -6,6 +6,7 @@ use indicatif::ProgressBar;
 use reruns::{Answer, Search};
 use serde::Serialize;
 use wavetank_reports::canvas::{self, Scene};
+use wavetank_reports::drawing::figure::Rows;
 use wavetank_reports::story::{self, Gauge, Story};
 use wavetank_reports::{Theme, object_graph};
 
@@ -18,6 +19,8 @@ use crate::cli::{terminal, threads, write_stderr};
 const SCALE: f64 = 2.0;
 /// Width and font size of the waterfall, for a whole slide. [px]
 const SLIDE: (u32, f64) = (1200, 18.0);
+/// The name of a chart's row.
+const COMMANDS: &str = "kubectl";
 
 /// A question whose story is known.
 pub(super) struct Asked<'a> {
@@ -108,8 +111,17 @@ impl Asked<'_> {
         let mut request = FigureRequest { dark: self.args.dark, ..FigureRequest::default() };
         request.description.title = Some(gauge.headline.clone());
         request.description.subtitle = Some(answer.write_verdict(gauge));
-        let runs = [request.read(self.run, "the run")?, request.read(&proof.session, &proof.name)?];
-        Ok(Some(request.draw(&runs, theme)?.scene))
+        let runs = [request.read(&proof.with, "the run")?, request.read(&proof.without, &proof.name)?];
+        let figure = request.draw(&runs, theme)?;
+        let mut rows = figure.description.rows.unwrap_or_else(Vec::new);
+        if !proof.is_about_command || rows.iter().any(|rows| rows.row == COMMANDS) {
+            return Ok(Some(figure.scene));
+        }
+
+        // Where room is short, two runs lose their commands first. The row is missing if only etcdctl has run.
+        rows.insert(0, Rows::named(COMMANDS));
+        request.description.rows = Some(rows);
+        Ok(Some(request.draw(&runs, theme).map_or(figure.scene, |with_commands| with_commands.scene)))
     }
 }
 

@@ -59,13 +59,7 @@ pub(in crate::choosing::drawing) fn suggest_question(facts: &Facts) -> Option<Ve
         return Some(vec![format!("traffic/{}", worst.name)]);
     }
     let other = list_other_chains(facts, &[]).first().map(|chain| name_for_why(&chain.object));
-    other.or_else(|| ended.iter().find_map(|trouble| ask_about_ended(trouble)))
-}
-
-fn ask_about_ended(trouble: &Trouble) -> Option<Vec<String>> {
-    let mut arguments = trouble.name_for_why()?;
-    arguments.insert(1, trouble.state.name().to_owned());
-    Some(arguments)
+    other.or_else(|| ended.iter().find_map(|trouble| trouble.name_for_why()))
 }
 
 /// The chains of Services, routes and autoscalers that end with a cause which the `known` chains do not have.

@@ -15,8 +15,9 @@ use crate::host::{FaultHandle, borrow};
 use crate::values::Handle;
 use crate::words;
 
-/// The commands and faults that are no steps: they only read, hold other steps, or belong to an earlier step.
-const NO_STEPS: [&str; 15] = [
+/// The commands and faults that are no steps: they only read or describe, hold other steps, or belong to an earlier step.
+const NO_STEPS: [&str; 16] = [
+    "calls",
     "during",
     "end",
     "hang_up",
@@ -82,6 +83,11 @@ pub(super) fn take_step(
     step.ended = now;
     step.result = result.as_ref().ok().cloned();
     step.has_failed = result.as_ref().map_or(true, has_failed);
+    if call.function.name == "apply"
+        && let Some(change) = step.result.as_ref().and_then(find_only_change)
+    {
+        step.text = format!("apply: {change}");
+    }
     result
 }
 
@@ -93,9 +99,19 @@ fn begin_step(call: &Call<'_>, place: Place, text: String) -> Option<(usize, Opt
         return None;
     }
     let now = host.now();
+    let is_command = call.function.group != Group::Faults;
     let experiment = host.experiment.as_mut()?;
-    let position = experiment.begin_step((place.file, place.line, place.column), text, now);
+    // The run knows the value of a Secret only if the command has worked.
+    let text = if text.contains("create secret") { "kubectl create secret …".to_owned() } else { text };
+    let position = experiment.begin_step((place.file, place.line, place.column), text, is_command, now);
     Some((position, experiment.find_replacement(position)))
+}
+
+/// `deployment.apps/web configured`, if `apply` has changed nothing else.
+fn find_only_change(result: &Dynamic) -> Option<String> {
+    let printed = result.read_lock::<Map>()?.get("stdout")?.to_string();
+    let mut changes = printed.lines().filter(|line| !line.ends_with(" unchanged"));
+    changes.next().filter(|_| changes.next().is_none()).map(str::to_owned)
 }
 
 fn has_failed(result: &Dynamic) -> bool {
