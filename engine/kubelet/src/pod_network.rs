@@ -212,7 +212,8 @@ impl Kubelet {
         free.is_some()
     }
 
-    /// The next address in turn that no pod has, within the node's range.
+    /// The next address in turn that no pod has, within the node's range. That of a saved pod that is gone is used only
+    /// if no other is left, so the node keeps its capacity.
     fn free_address(&self, setup: &Setup) -> Option<u32> {
         let network = u32::from(setup.pod_network(self.index));
         let mut used = [false; 256];
@@ -222,7 +223,10 @@ impl Kubelet {
             }
         }
         let end = FIRST + setup.network.pod_addresses;
-        (self.next_ip..end).chain(FIRST..end).find(|address| used.get(*address as usize) == Some(&false))
+        let in_turn = (self.next_ip..end).chain(FIRST..end);
+        let mut free = in_turn.filter(|address| used.get(*address as usize) == Some(&false));
+        let is_new = |address: &u32| !self.precedents.addresses().contains(&Ipv4Addr::from(network + *address));
+        free.clone().find(is_new).or_else(|| free.next())
     }
 
     /// The pods that have a network of their own, with their addresses.

@@ -6,7 +6,8 @@
 //!
 //! Models: nothing of Kubernetes; it stands for the programs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1 as api;
@@ -30,7 +31,10 @@ const SET_UP: Duration = Duration::from_secs(3_600);
 
 /// What the workloads of a saved cluster did.
 #[derive(Debug, Default)]
-pub struct Precedents(BTreeMap<Workload, Precedent>);
+pub struct Precedents {
+    workloads: BTreeMap<Workload, Precedent>,
+    addresses: BTreeSet<Ipv4Addr>,
+}
 
 #[derive(Debug, Default)]
 struct Precedent {
@@ -56,7 +60,16 @@ impl Precedents {
             }
         }
         all.values_mut().for_each(|precedent| precedent.starts.sort_unstable());
-        Precedents(all)
+
+        let of_pods = objects.iter().filter_map(|object| object.as_pod()?.status.pod_ip);
+        let of_nodes = objects.iter().filter_map(|object| object.as_node()?.status.internal_ip);
+        Precedents { workloads: all, addresses: of_pods.chain(of_nodes).collect() }
+    }
+
+    /// The addresses of the saved pods and nodes.
+    #[doc(hidden)]
+    pub fn addresses(&self) -> &BTreeSet<Ipv4Addr> {
+        &self.addresses
     }
 
     /// Whether the pod's workload is in the saved cluster.
@@ -76,7 +89,7 @@ impl Precedents {
     }
 
     fn of_pod(&self, pod: &Pod) -> Option<&Precedent> {
-        if self.0.is_empty() { None } else { self.0.get(&Workload::of(&pod.meta)) }
+        if self.workloads.is_empty() { None } else { self.workloads.get(&Workload::of(&pod.meta)) }
     }
 }
 

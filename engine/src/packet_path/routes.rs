@@ -100,10 +100,15 @@ impl Cluster<'_> {
         }
     }
 
-    /// In a saved cluster, the range that follows from a new node's number may be that of another.
+    /// In a saved cluster, the range that follows from a new node's number may be that of another, or have saved pods.
     fn find_free_range(&self, node: u32, out: &mut Out) {
         let used: BTreeSet<Ipv4Addr> = (0..node).map(|other| self.setup.pod_network(other)).collect();
-        let free = (node..).map(|number| self.setup.pod_network(number)).find(|range| !used.contains(range));
+        let saved = self.kubelets[node as usize].precedents();
+        let is_free = |range: &Ipv4Addr| {
+            let last = Ipv4Addr::from(u32::from(*range) | 0xff);
+            !used.contains(range) && saved.addresses().range(*range..=last).next().is_none()
+        };
+        let free = (node..).map(|number| self.setup.pod_network(number)).find(is_free);
         if free != Some(self.setup.pod_network(node)) {
             out.push(Action::AssignRange { node, range: free });
         }

@@ -607,3 +607,40 @@ fn no_further_volume_follows_a_csi_volume_that_was_made_by_hand() {
         folder.run("what-if --cluster dump --seed 1 --no-remedies --fail-on blocked scale sts/db 2").ends(code);
     }
 }
+
+#[test]
+fn a_new_pod_gets_no_address_of_a_saved_pod() {
+    let mut objects = vec![node("east", "a"), node("west", "a"), node("north", "a"), node("south", "a")];
+    objects[0]["spec"] = json!({"podCIDR": "10.244.9.0/24"});
+    objects[0]["status"]["capacity"]["pods"] = "300".into();
+    objects[0]["status"]["allocatable"]["pods"] = "300".into();
+    objects[2]["spec"] = json!({"podCIDR": "10.244.3.0/24"});
+    objects[3]["spec"] = json!({"podCIDR": "10.244.7.0/24"});
+
+    // The pods of `east` fill the range of `south`, and have the first address of the next node.
+    // `west` has no range, and the usual one of the fourth node is that of `north`.
+    let mut addresses = Vec::from_iter((2..255).map(|last| format!("10.244.7.{last}")));
+    addresses.push("10.244.4.2".to_owned());
+    let owner = object("example.com/v1", "Crowd", "old");
+    for (number, address) in addresses.iter().enumerate() {
+        let spec = json!({"containers": [{"name": "main", "image": "shop/old:1"}]});
+        let mut saved = pod(&format!("old-{number}"), &owner, spec, "10:00:01");
+        saved["status"]["podIP"] = address.as_str().into();
+        objects.push(saved);
+    }
+    let folder = Folder::outside_of_repositories();
+    folder.write("saved.json", &json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string());
+
+    let script = r#"cluster(#{ from: "saved.json" });
+        add_node("new");
+        run_for("30s");
+        for node in ["east", "west", "north", "south", "new"] {
+            kubectl(`run on-${node} --image=nginx --overrides='{"spec": {"nodeName": "${node}"}}'`);
+        }
+        run_for("1m");
+        let all = parse_json(kubectl("get pods -o json").stdout).items.map(|pod| pod.status.podIP ?? "none");
+        all.sort();
+        all.dedup();
+        expect(all.len() == 259 && !all.contains("none"), "each pod has an address of its own");"#;
+    folder.script(script).ends(0);
+}

@@ -1,13 +1,12 @@
 //! Invariants of the pod network.
 //!
-//! Always: the pods of a node have different addresses, all from its range, and no two nodes have the same range. While
-//! a policy closes the pods of a Service, it answers no more requests than were under way before. Connections that are
-//! kept open are exempt, as with real plugins.
+//! Always: no two pods share an address, and each has its address from the range of its node. While a policy closes the
+//! pods of a Service, it answers no more requests than were under way before. Connections that are kept open are
+//! exempt, as with real plugins.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use wavetank_engine::World;
-use wavetank_engine::client::Agent;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::trace::note::PodStep;
 use wavetank_engine::trace::{Note, What};
@@ -50,17 +49,18 @@ fn requests(world: &World, service: &Key) -> (u64, u64) {
 }
 
 pub(super) fn record(note: &Note, ctx: &Context<'_>) -> Held {
-    let (What::Pod { step: PodStep::SandboxReady, .. }, Agent::Kubelet(node)) = (&note.what, note.by) else {
+    if !matches!(note.what, What::Pod { step: PodStep::SandboxReady, .. }) {
         return Ok(());
-    };
+    }
     let setup = ctx.world.setup();
-    let range = setup.pod_network(node);
     let mut seen = BTreeSet::new();
-    let is_shared = (0..node).any(|other| setup.pod_network(other) == range);
-    for (_, address) in ctx.world.kubelets()[node as usize].pod_addresses() {
-        if is_shared || address.octets()[..3] != range.octets()[..3] || !seen.insert(address) {
-            let text = format!("the pod address {address} is used twice, or is outside the range {range}/24");
-            return Err(Broken::new("addresses are unique", &setup.nodes[node as usize].name, text));
+    for (kubelet, node) in ctx.world.kubelets().iter().zip(0..) {
+        let range = setup.pod_network(node);
+        for (_, address) in kubelet.pod_addresses() {
+            if !seen.insert(address) || address.octets()[..3] != range.octets()[..3] {
+                let text = format!("the pod address {address} is used twice, or is outside the range {range}/24");
+                return Err(Broken::new("addresses are unique", &setup.nodes[node as usize].name, text));
+            }
         }
     }
     Ok(())
