@@ -44,6 +44,7 @@ fn list_losses(findings: &Value) -> Vec<String> {
 fn only_the_data_folder_of_a_known_store_counts() {
     let plain = json!({});
     let moved = |folder| json!({"env": [{"name": "PGDATA", "value": folder}]});
+    let scratch = json!({"name": "arbiter-0", "mountPath": "/bitnami/mongodb", "subPath": "app"});
     let stores = [
         write_store("lost-default", "shop/postgres:17", 1, &[(DATA, true), ("/backup", false)], &plain),
         write_store("lost-parent", "shop/mysql:8", 1, &[("/var/lib/", true)], &plain),
@@ -53,8 +54,12 @@ fn only_the_data_folder_of_a_known_store_counts() {
         write_store("claimed", "shop/postgres:17", 1, &[("/var/lib/postgresql", true), (DATA, false)], &plain),
         write_store("elsewhere", "shop/postgres:17", 1, &[(DATA, true), ("/pg", false)], &moved("/pg")),
         write_store("scratch", "shop/postgres:17", 1, &[("/tmp", true), ("/var/lib/postgres", true)], &plain),
-        write_store("lost-by-name", "shop/all:1", 1, &[("/prometheus", true)], &json!({"name": "prometheus"})),
-        write_store("only-named", "shop/all:1", 1, &[("/tmp", true)], &json!({"name": "prometheus"})),
+        write_store("lost-by-name", "shop/all:1", 1, &[(DATA, true)], &json!({"name": "postgres"})),
+        write_store("only-named", "shop/all:1", 1, &[("/tmp", true)], &json!({"name": "postgres"})),
+        write_store("mesh", "shop/mesh:1", 1, &[("/e", true)], &json!({"name": "etcd", "args": ["--data-dir=/e"]})),
+        write_store("arbiter", "shop/mongodb:8", 1, &[("/tmp", true)], &json!({"volumeMounts": [scratch]})),
+        write_store("dashboards", "shop/grafana:12", 1, &[("/var/lib/grafana", true)], &plain),
+        write_store("cache", "shop/redis:7", 1, &[("/data", true)], &plain),
         write_store("no-store", "shop/web:1", 1, &[("/data", true)], &plain),
     ];
     let folder = Folder::outside_of_repositories();
@@ -120,6 +125,10 @@ fn a_gate_fails_only_for_a_loss_that_the_base_did_not_have() {
     gate(&erased, &bare).ends(0).says("Same");
     gate(&erased.replace("postgres:", "pg:"), &erased).ends(0);
     gate(&kept, &format!("{bare}---\n{claim}\n")).ends(1).says("where it no longer mounts a volume");
+
+    // A cache that had a claim was meant to keep its data.
+    let write_cache = |is_empty_dir| write_store("db", "shop/redis:7", 1, &[("/data", is_empty_dir)], &json!({}));
+    gate(&write_cache(false), &format!("{}---\n{claim}\n", write_cache(true))).ends(1).says("loses its data");
 }
 
 #[test]
@@ -138,4 +147,24 @@ fn a_store_without_any_volume_is_mentioned_without_a_finding() {
         assert!(!answer.stdout.contains("data-lost"), "{}", answer.stdout);
         answer.says("no volume keeps the data of deployment/cache, so it is lost with each pod");
     }
+}
+
+#[test]
+fn the_advice_and_the_remark_agree_on_who_has_data() {
+    let plain = json!({});
+    let named = |folder| json!({"env": [{"name": "PGDATA", "value": folder}]});
+    let workloads = [
+        write_store("own-image", "shop/rs-mongodb:2", 1, &[], &plain),
+        write_store("cache", "shop/valkey:8", 1, &[("/data", true)], &plain),
+        write_store("named", "shop/postgres:17", 1, &[("/etc/postgresql", false)], &named(DATA)),
+        write_store("computed", "shop/postgres:17", 1, &[("/pg", false)], &named("$(ROOT)/data")),
+        write_store("configured", "shop/postgres:17", 1, &[("/var/lib/pgsql", false)], &plain),
+        write_store("proxy", "shop/milvus:2", 1, &[], &plain),
+    ];
+    let folder = Folder::outside_of_repositories();
+    folder.write("all.yaml", &workloads.concat());
+    let said = folder.run("what-if all.yaml upgrade --seed 1 --details").ends(0).unwrap_lines();
+    let remark = "no volume keeps the data of deployment/cache, deployment/named, deployment/own-image, so";
+    assert!(said.contains(remark), "{said}");
+    assert!(said.contains("holds data") && !said.contains("deployment/proxy: holds data"), "{said}");
 }

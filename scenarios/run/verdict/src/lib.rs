@@ -19,6 +19,7 @@ pub use wavetank_reports::account::{Reason, Subject};
 
 pub use self::rules::{
     Answered, AssumedWait, Audience, Breakage, Broken, Certainty, Exposure, Standard, Verdict, WeakPorts,
-    describe_port, find_answering, find_audiences, find_needed_pods, find_scalable, has_lasting_data, is_data_store,
-    keeps_data_in_empty_dir, list_served_ports, list_standards, name_program, note_trial_at_minimum, try_templates,
+    describe_port, find_answering, find_audiences, find_needed_pods, find_scalable, has_lasting_data,
+    keeps_data_in_empty_dir, list_served_ports, list_standards, locate_data, name_program, note_trial_at_minimum,
+    try_templates,
 };

@@ -45,7 +45,7 @@ pub struct Verdicts {
     /// The workloads for which a real drain needs `--delete-emptydir-data`.
     #[doc(hidden)]
     pub drained_with_empty_dir: BTreeSet<Subject>,
-    /// The known stores that have lost a pod, and have no volume at their data folder.
+    /// The known stores that have lost a pod, and have no volume at their data folder or are caches.
     #[doc(hidden)]
     pub stores_without_volume: BTreeSet<Subject>,
     #[doc(hidden)]

@@ -4,9 +4,10 @@
 use std::fmt::{self, Display, Formatter};
 use std::sync::LazyLock;
 
+use k8s_openapi::api::core::v1::PodSpec;
 use serde::Deserialize;
 use serde_json::Value;
-use verdict::{Subject, is_data_store, name_program};
+use verdict::{Subject, locate_data, name_program};
 
 use super::facts::{Facts, items, subject};
 
@@ -62,7 +63,7 @@ pub(super) fn objection(who: &Subject, object: &Value, facts: &Facts) -> Option<
         Some(false) => Some(Objection::Stated),
         _ if has_exclusive_claim(who, pod, facts) => Some(Objection::OneDisk),
         Some(true) => None,
-        None if is_data_store(read_image(&pod["containers"][0])) => Some(Objection::HoldsData),
+        None if PodSpec::deserialize(pod).is_ok_and(|pod| locate_data(&pod).is_some()) => Some(Objection::HoldsData),
         // The replicas of a Deployment share their volumes already.
         None if runs_twice && who.kind != "StatefulSet" => None,
         None if writes_to_lasting_volume(object) => Some(Objection::HoldsData),

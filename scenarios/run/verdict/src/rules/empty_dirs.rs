@@ -9,7 +9,7 @@ use wavetank_engine::objects::{Kind, Pod};
 use super::inventory::Inventory;
 use super::judge::merged;
 use super::periods::spans_since;
-use super::stores::{DataVolume, find_data_in_empty_dir, find_lasting_data, has_empty_dir, lacks_data_volume};
+use super::stores::{DataPlace, DataVolume, locate_data};
 use super::{Effect, Finding, Reason, Subject};
 
 pub(super) fn find_lost_data(inventory: &Inventory) -> Vec<Finding> {
@@ -35,16 +35,22 @@ pub(super) fn find_lost_data(inventory: &Inventory) -> Vec<Finding> {
     findings
 }
 
-/// A store without a volume has no finding, unless its earlier pods had their data on a lasting one.
+/// A cache or a store without a volume has no finding, unless its earlier pods had their data on a lasting volume.
 fn find_removed_volume(inventory: &Inventory, who: &Subject) -> Option<Effect> {
-    let folder = list_earlier_pods(inventory, who).find_map(|pod| find_lasting_data(&pod.spec.api))?;
-    let pods = inventory.pods.get(who)?.iter().filter(|pod| lacks_data_volume(&pod.spec.api)).count();
-    (pods > 0).then(|| Effect::DataLost {
-        volume: String::new(),
-        folder: folder.to_owned(),
-        pods,
-        may_have_copy: false,
-    })
+    let folder = list_earlier_pods(inventory, who).find_map(|pod| match locate_data(&pod.spec.api)? {
+        DataPlace::Lasting(volume) => Some(volume.folder),
+        _ => None,
+    })?;
+    let mut volumes = Vec::new();
+    for pod in inventory.pods.get(who)? {
+        match locate_data(&pod.spec.api) {
+            Some(DataPlace::Container) => volumes.push(""),
+            Some(DataPlace::Cache(volume)) => volumes.push(volume.name),
+            _ => {}
+        }
+    }
+    let volume = (*volumes.first()?).to_owned();
+    Some(Effect::DataLost { volume, folder: folder.to_owned(), pods: volumes.len(), may_have_copy: false })
 }
 
 fn measure_loss(inventory: &Inventory, who: &Subject) -> Option<Effect> {
@@ -52,7 +58,7 @@ fn measure_loss(inventory: &Inventory, who: &Subject) -> Option<Effect> {
     let earlier = Vec::from_iter(list_earlier_pods(inventory, who).filter(|pod| pod.ready()));
     let mut lost = Vec::new();
     for pod in &earlier {
-        if let Some(volume) = find_data_in_empty_dir(&pod.spec.api)
+        if let Some(DataPlace::EmptyDir(volume)) = locate_data(&pod.spec.api)
             && is_erased(inventory, pod, &volume)
         {
             lost.push(volume);
@@ -102,7 +108,8 @@ pub(super) fn list_stores_without_volume(inventory: &Inventory) -> BTreeSet<Subj
         if who.is_per_node() || who.kind == "Job" || notes.losses.is_empty() {
             continue;
         }
-        if list_earlier_pods(inventory, who).any(|pod| lacks_data_volume(&pod.spec.api)) {
+        let mut places = list_earlier_pods(inventory, who).filter_map(|pod| locate_data(&pod.spec.api));
+        if places.any(|place| matches!(place, DataPlace::Container | DataPlace::Cache(_))) {
             stores.insert(who.clone());
         }
     }
@@ -119,8 +126,8 @@ pub(super) fn list_drained_with_empty_dir(inventory: &Inventory) -> BTreeSet<Sub
         }
     }
 
-    let needs_flag =
-        |pod: &Pod| pod.node.as_deref().is_some_and(|node| drained.contains(node)) && has_empty_dir(&pod.spec.api);
+    let has_empty_dir = |pod: &Pod| pod.spec.api.volumes.iter().flatten().any(|volume| volume.empty_dir.is_some());
+    let needs_flag = |pod: &Pod| pod.node.as_deref().is_some_and(|node| drained.contains(node)) && has_empty_dir(pod);
     let mut workloads = BTreeSet::new();
     for who in causes.before.pods.keys() {
         if !who.is_per_node() && list_earlier_pods(inventory, who).any(needs_flag) {

@@ -76,7 +76,7 @@ pub use self::lost_requests::{WeakPorts, describe_port, list_served_ports};
 pub use self::needs::find_needed_pods;
 pub use self::routing::Answered;
 pub use self::standards::{Standard, list_standards};
-pub use self::stores::{has_lasting_data, is_data_store, keeps_data_in_empty_dir, name_program};
+pub use self::stores::{has_lasting_data, keeps_data_in_empty_dir, locate_data, name_program};
 pub use self::templates::try_templates;
 
 /// The judgement of a run, from the first call of [`Session::follow`] on.
@@ -123,7 +123,7 @@ pub struct Verdict {
     /// The workloads for which a real drain needs `--delete-emptydir-data`.
     #[doc(hidden)]
     pub drained_with_empty_dir: BTreeSet<Subject>,
-    /// The known data stores that have lost a pod, and have no volume mounted at their data folder.
+    /// The known data stores that have lost a pod, and have no volume mounted at their data folder or are caches.
     #[doc(hidden)]
     pub stores_without_volume: BTreeSet<Subject>,
     #[doc(hidden)]

@@ -1,9 +1,32 @@
-//! The programs of `stores.yaml`, and the volume on which each keeps its data.
+//! The programs of `stores.yaml`, and where a pod of one has its data.
 
+use std::path::Path;
 use std::sync::LazyLock;
 
 use k8s_openapi::api::core::v1::{Container, PodSpec, Volume, VolumeMount};
 use serde::Deserialize;
+
+/// Where a store has its data. If a pod has several stores, the last of these places counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum DataPlace<'a> {
+    /// A configuration file may have put it on a volume, or outside of the pod.
+    Unknown,
+    /// The file system or the memory of the container.
+    Container,
+    /// The `emptyDir` of a store that is often a cache.
+    Cache(DataVolume<'a>),
+    /// A volume that outlasts the pod.
+    Lasting(DataVolume<'a>),
+    EmptyDir(DataVolume<'a>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DataVolume<'a> {
+    pub(super) name: &'a str,
+    /// Where the store's container mounts it.
+    pub(super) folder: &'a str,
+    pub(super) is_in_memory: bool,
+}
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -13,6 +36,8 @@ struct Store {
     folders: Vec<String>,
     #[serde(default)]
     settings: Vec<String>,
+    #[serde(default)]
+    is_cache: bool,
 }
 
 static STORES: LazyLock<Vec<Store>> = LazyLock::new(|| {
@@ -20,17 +45,35 @@ static STORES: LazyLock<Vec<Store>> = LazyLock::new(|| {
     serde_json::from_value(file).expect("stores.yaml has the keys of its table")
 });
 
-/// An `emptyDir` that holds the data of a store.
-pub(super) struct DataVolume<'a> {
-    pub name: &'a str,
-    /// Where the store's container mounts it.
-    pub folder: &'a str,
-    pub is_in_memory: bool,
+/// Where a pod or a template has its data. `None` if it runs no known store.
+pub fn locate_data(pod: &PodSpec) -> Option<DataPlace<'_>> {
+    let mut found = None;
+    for (index, container) in pod.containers.iter().enumerate() {
+        let of_image = container.image.as_deref().and_then(|image| find_store(name_program(image)));
+        // A mirror may name an image only by its digest, so the name of the container counts with the usual folders.
+        let of_name = || find_store(&container.name).filter(|store| read_folder(container, store).is_none());
+        let Some(store) = of_image.or_else(of_name) else { continue };
+
+        // A sidecar often has the image of a store only for its client. A volume at the folder shows that it has data.
+        let place = locate_in_container(pod, container, store);
+        if index == 0 && of_image.is_some() || !matches!(place, DataPlace::Unknown | DataPlace::Container) {
+            found = found.max(Some(place));
+        }
+    }
+    found
 }
 
-/// Whether each pod with this image has data of its own.
-pub fn is_data_store(image: &str) -> bool {
-    find_store(image).is_some()
+/// Whether a pod has the only copy of some data in an `emptyDir`.
+pub fn keeps_data_in_empty_dir(pod: &PodSpec) -> bool {
+    matches!(locate_data(pod), Some(DataPlace::EmptyDir(_)))
+}
+
+/// Whether a pod's data outlasts it: that of a known store, or whatever any program has in or around this folder.
+pub fn has_lasting_data(pod: &PodSpec, folder: &str) -> bool {
+    let mounts = pod.containers.iter().flat_map(|container| container.volume_mounts.iter().flatten());
+    let mut lasting = mounts.filter(|mount| is_lasting(pod, mount)).map(|mount| mount.mount_path.as_str());
+    matches!(locate_data(pod), Some(DataPlace::Lasting(_)))
+        || lasting.any(|path| is_within(folder, path) || is_within(path, folder))
 }
 
 /// `redis` of the image `example.com:5000/library/redis:7`, and `mssql` of `example.com/mssql/server`.
@@ -42,93 +85,59 @@ pub fn name_program(image: &str) -> &str {
     }
 }
 
-/// Only the end of an image's name counts: `cp-kafka` is Kafka, and `vault-k8s` is no Vault.
-fn find_store(image: &str) -> Option<&'static Store> {
-    let name = format!("-{}", name_program(image).trim_end_matches("-server"));
+/// Only the end of a name counts: `cp-kafka` is Kafka, and `vault-k8s` is no Vault.
+fn find_store(name: &str) -> Option<&'static Store> {
+    let name = format!("-{}", name.trim_end_matches("-server"));
     STORES.iter().find(|store| store.programs.iter().any(|program| name.ends_with(&format!("-{program}"))))
 }
 
-pub(super) fn has_empty_dir(pod: &PodSpec) -> bool {
-    pod.volumes.iter().flatten().any(|volume| volume.empty_dir.is_some())
-}
-
-/// Whether a known store loses its data when this pod ends.
-pub fn keeps_data_in_empty_dir(pod: &PodSpec) -> bool {
-    find_data_in_empty_dir(pod).is_some()
-}
-
-pub(super) fn find_data_in_empty_dir(pod: &PodSpec) -> Option<DataVolume<'_>> {
-    if !has_empty_dir(pod) {
-        return None;
-    }
-    pod.containers.iter().find_map(|container| find_data_of_container(pod, container))
-}
-
-/// Whether a known store writes to the file system of its container. A claim or a host path may be its data folder.
-pub(super) fn lacks_data_volume(pod: &PodSpec) -> bool {
-    if pod.volumes.iter().flatten().any(|volume| is_claim(volume) || volume.host_path.is_some()) {
-        return false;
-    }
-    // Nothing confirms the image here, and a sidecar or a `schema-registry` has no data of its own.
-    let Some(container) = pod.containers.first() else { return false };
-    let program = name_program(container.image.as_deref().unwrap_or("")).trim_end_matches("-server");
-    let Some(store) = find_store_by_name(program) else { return false };
-
-    let named = store.settings.iter().find_map(|setting| read_setting(container, setting));
+fn locate_in_container<'a>(pod: &'a PodSpec, container: &'a Container, store: &Store) -> DataPlace<'a> {
+    let named = read_folder(container, store);
+    let is_certain = named.is_some_and(|folder| folder.starts_with('/') && !folder.contains('$'));
+    let folders = match named {
+        Some(folder) => vec![folder],
+        None => Vec::from_iter(store.folders.iter().map(String::as_str)),
+    };
     let mounts = container.volume_mounts.as_deref().unwrap_or(&[]);
-    let mut folders = store.folders.iter().map(String::as_str).chain(named);
-    !store.folders.is_empty() && folders.all(|folder| find_mount(mounts, folder).is_none())
-}
+    let lasting = Vec::from_iter(mounts.iter().filter(|mount| is_lasting(pod, mount)));
+    // A configuration file or the image may have another folder than the usual ones.
+    let may_have_moved = !is_certain && !lasting.is_empty();
 
-/// Where a known store mounts the claim or the host path that has its data.
-pub(super) fn find_lasting_data(pod: &PodSpec) -> Option<&str> {
-    pod.containers.iter().find_map(|container| {
-        let mounts = container.volume_mounts.as_deref()?;
-        let (folders, _) = list_data_folders(container)?;
-        let mut used = folders.into_iter().filter_map(|folder| find_mount(mounts, folder));
-        used.find(|mount| is_lasting(pod, mount)).map(|mount| mount.mount_path.as_str())
-    })
-}
-
-/// Whether a pod's data outlasts it: that of a known store, or whatever any program has in or around this folder.
-pub fn has_lasting_data(pod: &PodSpec, folder: &str) -> bool {
-    let mounts = pod.containers.iter().flat_map(|container| container.volume_mounts.iter().flatten());
-    let mut lasting = mounts.filter(|mount| is_lasting(pod, mount)).map(|mount| mount.mount_path.as_str());
-    find_lasting_data(pod).is_some() || lasting.any(|path| is_within(folder, path) || is_within(path, folder))
-}
-
-fn find_store_by_name(name: &str) -> Option<&'static Store> {
-    STORES.iter().find(|store| store.programs.iter().any(|program| program == name))
-}
-
-/// The folders in which a store may keep its data, and whether a setting has named them. `None` for other programs.
-fn list_data_folders(container: &Container) -> Option<(Vec<&str>, bool)> {
-    // A mirror or a distribution may name an image only by its digest. A volume at the folder then confirms the name.
-    let store = find_store(container.image.as_deref()?).or_else(|| find_store_by_name(&container.name))?;
-    Some(match store.settings.iter().find_map(|setting| read_setting(container, setting)) {
-        Some(folder) => (vec![folder], true),
-        None => (store.folders.iter().map(String::as_str).collect(), false),
-    })
-}
-
-fn find_data_of_container<'a>(pod: &'a PodSpec, container: &'a Container) -> Option<DataVolume<'a>> {
-    let (folders, is_named) = list_data_folders(container)?;
-    let mounts = container.volume_mounts.as_deref()?;
-    let has_claim = mounts.iter().any(|mount| find_volume(pod, mount).is_some_and(is_claim));
-
-    let mut found = None;
+    let mut place = if may_have_moved || folders.is_empty() { DataPlace::Unknown } else { DataPlace::Container };
     for folder in folders {
-        let Some(mount) = find_mount(mounts, folder) else { continue };
-        // Any of its usual folders on another kind of volume is where this image keeps the data.
-        let empty_dir = find_volume(pod, mount)?.empty_dir.as_ref()?;
-        // A configuration file may have moved the data to the claim, and left only a writable parent folder here.
-        if has_claim && !is_named && mount.mount_path.trim_end_matches('/') != folder {
-            continue;
+        let found = find_mount(mounts, folder);
+        if let Some(mount) = found
+            && is_lasting(pod, mount)
+        {
+            return DataPlace::Lasting(describe_volume(pod, mount));
         }
-        let is_in_memory = empty_dir.medium.as_deref() == Some("Memory");
-        found.get_or_insert(DataVolume { name: &mount.name, folder: &mount.mount_path, is_in_memory });
+        if lasting.iter().any(|mount| is_within(&mount.mount_path, folder)) {
+            return DataPlace::Unknown;
+        }
+
+        // A writable parent folder is no sign of data beside a lasting volume.
+        if let Some(mount) = found
+            && find_volume(pod, mount).is_some_and(|volume| volume.empty_dir.is_some())
+            && (!may_have_moved || is_within(&mount.mount_path, folder))
+        {
+            // A volume that also serves as `/tmp` is scratch space, as in the arbiter of Bitnami's MongoDB.
+            if mounts.iter().any(|other| other != mount && other.name == mount.name && other.mount_path == "/tmp") {
+                return DataPlace::Unknown;
+            }
+            let volume = describe_volume(pod, mount);
+            place = if store.is_cache { DataPlace::Cache(volume) } else { DataPlace::EmptyDir(volume) };
+        }
     }
-    found
+    place
+}
+
+fn describe_volume<'a>(pod: &PodSpec, mount: &'a VolumeMount) -> DataVolume<'a> {
+    let medium = find_volume(pod, mount).and_then(|volume| volume.empty_dir.as_ref()?.medium.as_deref());
+    DataVolume { name: &mount.name, folder: &mount.mount_path, is_in_memory: medium == Some("Memory") }
+}
+
+fn read_folder<'a>(container: &'a Container, store: &Store) -> Option<&'a str> {
+    store.settings.iter().find_map(|setting| read_setting(container, setting))
 }
 
 /// The value of a variable, or of a flag as in `--dir=/data` and `--dir /data`. Empty if only the cluster knows it.
@@ -139,7 +148,7 @@ fn read_setting<'a>(container: &'a Container, setting: &str) -> Option<&'a str> 
     let arguments = container.command.iter().chain(&container.args).flatten();
     let mut words = arguments.flat_map(|text| text.split_whitespace()).flat_map(|word| word.splitn(2, '='));
     words.find(|word| *word == setting)?;
-    words.next().map(|value| value.trim_matches(['"', '\'']))
+    words.next().map(|value| value.trim_matches(['"', '\'', ';']))
 }
 
 /// The innermost mount that contains a folder.
@@ -147,18 +156,24 @@ fn find_mount<'a>(mounts: &'a [VolumeMount], folder: &str) -> Option<&'a VolumeM
     mounts.iter().filter(|mount| is_within(folder, &mount.mount_path)).max_by_key(|mount| mount.mount_path.len())
 }
 
+/// The kubelet takes a relative `mountPath` to begin at the root.
 fn is_within(folder: &str, parent: &str) -> bool {
-    folder.strip_prefix(parent.trim_end_matches('/')).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    Path::new(folder.trim_start_matches('/')).starts_with(parent.trim_start_matches('/'))
 }
 
+/// The template of a StatefulSet lacks the volumes of its `volumeClaimTemplates`.
 fn is_lasting(pod: &PodSpec, mount: &VolumeMount) -> bool {
-    find_volume(pod, mount).is_some_and(|volume| is_claim(volume) || volume.host_path.is_some() || volume.nfs.is_some())
+    let ends_with_pod = |volume: &Volume| {
+        volume.empty_dir.is_some()
+            || volume.ephemeral.is_some()
+            || volume.config_map.is_some()
+            || volume.secret.is_some()
+            || volume.projected.is_some()
+            || volume.downward_api.is_some()
+    };
+    mount.read_only != Some(true) && !find_volume(pod, mount).is_some_and(ends_with_pod)
 }
 
 fn find_volume<'a>(pod: &'a PodSpec, mount: &VolumeMount) -> Option<&'a Volume> {
     pod.volumes.iter().flatten().find(|volume| volume.name == mount.name)
-}
-
-fn is_claim(volume: &Volume) -> bool {
-    volume.persistent_volume_claim.is_some()
 }
