@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use artifacts::writer;
+use check::shrink::VERB as SHRINK;
 use clap::Args;
 use diagnostics::Place;
 use import::SAVE_COMMAND;
@@ -24,7 +25,6 @@ use what_if::cluster::{Cluster, Fork};
 use what_if::error::AnswerError;
 use what_if::question::VERBS;
 use what_if::remedy::Remedies;
-use what_if::shrink::VERB as SHRINK;
 use what_if::{Asked, EXAMPLES, SETTLE, patch, screen};
 
 use super::asking::{self, ClusterOptions, Meter};

@@ -25,7 +25,12 @@ fn make_deployment(name: &str, replicas: u64, cpu: &str) -> Value {
         "template": {"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}}}})
 }
 
-/// Each pod fills a node, and `web` has one in each zone. What a size survives then does not depend on the placement.
+fn make_budget(name: &str, max_unavailable: u64) -> Value {
+    json!({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": name},
+        "spec": {"maxUnavailable": max_unavailable, "selector": {"matchLabels": {"app": name}}}})
+}
+
+/// Each pod fills a node, and `web` has one in each zone.
 fn make_shop(nodes: usize) -> Vec<Value> {
     let mut web = make_deployment("web", 2, "3");
     let apart = json!([{"topologyKey": ZONE, "labelSelector": {"matchLabels": {"app": "web"}}}]);
@@ -55,52 +60,104 @@ fn expect_one_screen(text: &str) {
     assert!(!text.lines().any(is_wide), "{text}");
 }
 
-/// The outages of a shop that has had so many nodes from the start, by plain questions; `None` if a pod does not run.
-fn list_outages(nodes: usize) -> Option<BTreeSet<String>> {
-    let folder = set_up(&make_shop(nodes));
-    let zones = ["a", "b"].iter().take(nodes).map(|zone| ("zone", format!("zone/{zone}")));
-    let mut outages = BTreeSet::new();
-    for (kind, place) in (1..=nodes).map(|number| ("node", format!("n{number}"))).chain(zones) {
-        let answer = folder.run(&format!("what-if all.json lose {place} --seed 1 --no-remedies --json")).ends(0).json();
-        if answer["verdict"]["short_before"] != json!([]) {
+/// Workloads with pods of one size, so that the room of a cluster does not depend on their placement.
+fn generate_cluster(number: u64, nodes: usize) -> Vec<Value> {
+    let cpu = ["1100m", "1600m", "3"][number as usize % 3];
+    let replicas = [9, 7, 3, 8, 5][number as usize % 5];
+    let zones = &["a", "b", "c"][..=number as usize % 3];
+
+    let mut objects = vec![make_deployment("web", replicas, cpu)];
+    if number.is_multiple_of(2) {
+        objects.push(make_budget("web", replicas / 2));
+    }
+    // After the loss of a zone, chance would decide which of two workloads gets the last room.
+    if zones.len() == 1 {
+        objects.push(make_deployment("cart", 1, cpu));
+    }
+    [objects, make_nodes(nodes, zones)].concat()
+}
+
+/// What `check` finds blocked or down in a cluster that has had so many nodes from the start; `None` if a pod does not
+/// run.
+fn list_harms(number: u64, nodes: usize) -> Option<BTreeSet<String>> {
+    let folder = set_up(&generate_cluster(number, nodes));
+    let report = folder.run("check all.json --only zone,node,drain,upgrade --seed 1 --no-remedies --json").json();
+    let mut harms = BTreeSet::new();
+    for failure in report["failures"].as_array().unwrap() {
+        if failure["verdict"]["short_before"] != json!([]) {
             return None;
         }
-        for finding in answer["verdict"]["findings"].as_array().unwrap() {
+        for finding in failure["verdict"]["findings"].as_array().unwrap() {
             let lacks_room = finding["reasons"].as_array().unwrap().iter().any(|reason| reason["kind"] == "no-room");
-            if finding["level"] == "outage" {
-                outages.insert(format!("{kind} {} {lacks_room}", finding["who"]["name"]));
+            let waits = finding["level"] == "outage" && lacks_room;
+            if finding["level"] != "degraded" {
+                harms.insert(format!("{} {} {} {waits}", failure["kind"], finding["who"]["name"], finding["name"]));
             }
         }
     }
-    Some(outages)
+    Some(harms)
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_search_finds_the_size_that_trying_all_sizes_finds() {
-    let of_sizes = Vec::from_iter((1..=6).map(list_outages));
-    let today = of_sizes[5].as_ref().unwrap();
-    let passes = |outages: &Option<BTreeSet<String>>| outages.as_ref().is_some_and(|all| all.is_subset(today));
-    let fewest = of_sizes.iter().position(passes).unwrap() + 1;
-    assert!(of_sizes[fewest - 2].is_some(), "a failure decides, and not the room for the pods");
+fn the_search_finds_the_size_that_a_check_of_every_size_finds() {
+    const NODES: usize = 7;
+    for number in 0..5 {
+        let of_sizes = Vec::from_iter((1..=NODES).map(|nodes| list_harms(number, nodes)));
+        let today = of_sizes[NODES - 1].as_ref().unwrap();
+        let passes = |harms: &Option<BTreeSet<String>>| harms.as_ref().is_some_and(|all| all.is_subset(today));
+        let fewest = of_sizes.iter().position(passes).unwrap() + 1;
+        assert!(
+            of_sizes[fewest - 2].is_some(),
+            "in cluster {number}, a failure decides, and not the room for the pods"
+        );
 
-    let answer = shrink(&set_up(&make_shop(6)));
-    assert_eq!(answer["fewest_nodes"], fewest, "{answer:#}");
-    assert_eq!(answer["limit"]["nodes"], fewest - 1);
-    assert_eq!(answer["limit"]["harms"][0]["finding"]["who"]["name"], "cart");
-    assert_eq!(answer["left_by_zone"], json!({"a": 2, "b": 2}));
+        let answer = shrink(&set_up(&generate_cluster(number, NODES)));
+        assert_eq!(answer["fewest_nodes"], fewest, "cluster {number}: {of_sizes:#?}\n{answer:#}");
+    }
+}
+
+#[test]
+fn the_pool_keeps_room_for_a_drain() {
+    let workload = vec![make_deployment("web", 6, "1600m"), make_budget("web", 1)];
+    let folder = set_up(&[workload, make_nodes(5, &["a"])].concat());
+    let text = folder.run("what-if all.json shrink --seed 1").ends(0).stdout;
+    expect_one_screen(&text);
+    insta::assert_snapshot!("room_for_a_drain", text);
+}
+
+#[test]
+fn a_single_replica_keeps_the_room_to_leave_a_lost_zone() {
+    let workloads = vec![make_deployment("web", 1, "3"), make_deployment("cart", 1, "3")];
+    let answer = shrink(&set_up(&[workloads, make_nodes(6, &["a", "b"])].concat()));
+    assert_eq!(answer["left_by_zone"], json!({"a": 2, "b": 2}), "{answer:#}");
+    assert_eq!(answer["limit"]["harms"][0]["failure"]["kind"], "zone");
+}
+
+#[test]
+fn a_pool_does_not_shrink_into_one_zone() {
+    let folder = set_up(&[vec![make_deployment("web", 1, "1")], make_nodes(4, &["a", "b"])].concat());
+    let answer = folder.run("what-if all.json shrink zone/b --seed 1 --json").ends(0).json();
+    assert_eq!(answer["fewest_nodes"], 1, "{answer:#}");
+    assert_eq!(answer["limit"]["harms"][0]["failure"], json!({"kind": "zone", "name": "a"}));
+}
+
+#[test]
+fn new_nodes_of_another_type_are_said_to_copy_the_old_labels() {
+    let question = "what-if all.json replace n1 --type m7g.xlarge --cpu 4 --memory 16Gi --seed 1 --no-remedies";
+    set_up(&make_shop(4)).run(question).ends(0).says("they copy the labels of the old nodes");
 }
 
 #[test]
 fn the_answer_has_the_saving_the_limit_and_a_command_that_removes_the_same_nodes() {
-    let folder = set_up(&make_shop(6));
+    let folder = set_up(&make_shop(8));
     let text = folder.run("what-if all.json shrink workers --seeds 1..2 --price m5.xlarge=0.192").ends(0).stdout;
     expect_one_screen(&text);
     insta::assert_snapshot!("answer", text);
 
     let command = text.lines().find_map(|line| line.strip_prefix("  wavetank what-if ")).unwrap();
     let removal = folder.run(&format!("what-if {command} --no-remedies --json")).ends(0).json();
-    assert_eq!(removal["answer"]["nodes"], json!([6, 4]));
+    assert_eq!(removal["answer"]["nodes"], json!([8, 6]));
     assert_eq!(removal["answer"]["pending"], json!({}));
 }
 
@@ -108,7 +165,7 @@ fn the_answer_has_the_saving_the_limit_and_a_command_that_removes_the_same_nodes
 #[ignore = "slow"]
 fn a_large_pool_takes_few_steps() {
     let answer = shrink(&set_up(&make_shop(32)));
-    assert_eq!(answer["fewest_nodes"], 4);
+    assert_eq!(answer["fewest_nodes"], 5);
     assert!(answer["tried"].as_array().unwrap().len() <= 7, "{:#}", answer["tried"]);
 }
 
@@ -136,7 +193,7 @@ fn pods_that_lack_room_today_or_never_ran_give_no_good_news() {
     picky["spec"]["template"]["spec"]["nodeSelector"] = json!({"disk": "ssd"});
     let partly = set_up(&[make_shop(6), vec![picky]].concat());
     let text = partly.run("what-if all.json shrink --seed 1 --strict").ends(5).stdout;
-    assert!(text.starts_with("Not judged: workers could go from 6 nodes to 4"), "{text}");
+    assert!(text.starts_with("Not judged: workers could go from 6 nodes to 5"), "{text}");
     expect_one_screen(&text);
 
     let empty = shrink(&set_up(&make_nodes(3, &["a"])));
@@ -157,7 +214,7 @@ fn karpenter_does_not_replace_the_removed_nodes() {
         node["metadata"]["labels"]["karpenter.sh/nodepool"] = "general".into();
     }
     let answer = shrink(&set_up(&objects));
-    assert_eq!(answer["fewest_nodes"], 4);
+    assert_eq!(answer["fewest_nodes"], 5);
     assert!(answer["command"].as_str().unwrap().contains(" --autoscaler off"), "{}", answer["command"]);
 }
 

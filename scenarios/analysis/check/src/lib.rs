@@ -15,6 +15,7 @@
 //! * [`notes`] – the protections that a change weakens, and what is not simulated; [`assumed`] – all assumptions.
 //! * [`check`] – all of this in turn; [`review`] – the checks of all environments, the gate and the exceptions.
 //! * [`report`] – the result as text, Markdown, SARIF and a page; `touched` – the part that is about the change.
+//! * [`shrink`] – the fewest nodes of a pool with which the single failures do no new harm.
 
 pub mod assumed;
 mod blame;
@@ -38,6 +39,7 @@ pub mod report;
 pub mod review;
 mod severity;
 mod shared_budgets;
+pub mod shrink;
 mod side;
 pub mod survey;
 mod touched;

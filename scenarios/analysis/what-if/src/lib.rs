@@ -8,7 +8,6 @@
 //! * `provisioning` – what adds nodes there; `derivation` – the cluster for manifests.
 //! * `learned_ports` – the ports of images, as the base of a change shows them.
 //! * [`patch`] – changes that are made before a question; [`remedy`] – searches for those that help.
-//! * [`shrink`] – searches for the fewest nodes of a pool.
 //! * [`error`] – the errors of this crate.
 
 pub mod answer;
@@ -36,7 +35,6 @@ mod remedy_tests;
 #[cfg(test)]
 mod saved_cluster_tests;
 pub mod screen;
-pub mod shrink;
 mod text;
 #[cfg(test)]
 mod upgrade_tests;

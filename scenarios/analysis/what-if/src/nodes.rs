@@ -74,7 +74,8 @@ impl Nodes {
     }
 
     /// The nodes of several places, each once; or some of them: `2 of POOL`, `25% of POOL`, `25%`.
-    pub(crate) fn select(&self, words: &[&str]) -> Result<Vec<&Node>, QuestionError> {
+    #[doc(hidden)]
+    pub fn select(&self, words: &[&str]) -> Result<Vec<&Node>, QuestionError> {
         let (part, places) = match words {
             [part, "of", places @ ..] if !places.is_empty() => (Some(*part), places),
             [part] if part.ends_with('%') => (Some(*part), &["workers"][..]),

@@ -26,7 +26,7 @@ pub fn wrap_paragraph(prefix: &str, text: &str, indent: usize) -> String {
     String::from_iter(lines.into_iter().map(|line| line + "\n"))
 }
 
-pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
+pub fn wrap_text(text: &str, width: usize) -> Vec<String> {
     break_lines(text, Options::new(width))
 }
 

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use check::shrink::{Conclusion, Context, Cost, Selection, Shrinking, VERB};
 use serde::Serialize;
 use simulation::assumptions::Assumptions;
 use verdict::text::host;
 use what_if::cluster::Cluster;
 use what_if::patch;
-use what_if::shrink::{Conclusion, Context, Cost, Selection, Shrinking, VERB};
 
 use super::{NO_PRICED_TYPE, WhatIfArgs, apply_patch};
 use crate::cli::asking::Meter;
@@ -15,7 +15,7 @@ use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::shell_words::{path_word, word};
 use crate::cli::{FINE, print, print_json, write_stderr};
 
-/// The default number of seeds. Each seed loses every node at two sizes or more, so it is below that of one question.
+/// The default number of seeds. Each seed tries all failures at two sizes or more, so it is below that of a question.
 const SEEDS: u64 = 3;
 
 /// What `--json` prints.
@@ -49,7 +49,7 @@ pub(super) fn answer(args: &WhatIfArgs, words: &[String], meter: &Arc<Meter>) ->
         let line = apply_patch(steps, &mut forks, &mut assumptions)?;
         of_patch = Some(format!("{line}; any nodes that it adds stay, and are not counted"));
     }
-    let answer = Shrinking::search(&selection, &forks)?;
+    let answer = Shrinking::search(&cluster, &selection, &forks)?;
     meter.clear();
 
     assumptions.extend(answer.assumptions.all().iter().cloned());

@@ -29,7 +29,7 @@ const EARLY_REPLACEMENT: &str = "90s";
 
 const DRAINED: &str = "a drain also evicts pods without a controller, and gives up after 10 minutes without progress";
 
-pub(crate) const FINALIZERS: &str = "the finalizers of nodes do not delay their deletion";
+const FINALIZERS: &str = "the finalizers of nodes do not delay their deletion";
 
 /// `steps` work on the variable `nodes`.
 pub(super) fn asked(places: &[&str], nodes: &[&Node], steps: &str, mut assumed: Vec<String>) -> Asked {
@@ -78,14 +78,14 @@ pub(super) fn drain(all: &Nodes, places: &[&str]) -> Result<Asked, QuestionError
     Ok(asked(places, &nodes, &drain_all(&nodes, false), vec![DRAINED.to_owned()]))
 }
 
-pub(crate) fn remove(all: &Nodes, places: &[&str]) -> Result<Asked, QuestionError> {
+pub(super) fn remove(all: &Nodes, places: &[&str]) -> Result<Asked, QuestionError> {
     let nodes = all.select(places)?;
     Ok(asked(places, &nodes, &drain_all(&nodes, true), vec![DRAINED.to_owned()]))
 }
 
 /// For a question that deletes its nodes. No simulated controller removes the finalizer of a node, so the deletion of
 /// the `held` ones would never end.
-pub(crate) fn release_finalizers(asked: &mut Asked, held: &BTreeSet<String>) {
+pub(super) fn release_finalizers(asked: &mut Asked, held: &BTreeSet<String>) {
     let nodes = Vec::from_iter(asked.nodes.iter().filter(|node| held.contains(*node)));
     if nodes.is_empty() {
         return;
@@ -104,7 +104,7 @@ pub(super) fn checked_time<'a>(word: &str, text: &'a str) -> Result<&'a str, Que
     }
 }
 
-pub(crate) fn lose(all: &Nodes, places: &[&str], duration: Option<&str>) -> Result<Asked, QuestionError> {
+pub(super) fn lose(all: &Nodes, places: &[&str], duration: Option<&str>) -> Result<Asked, QuestionError> {
     let outage = literal(checked_time("for", duration.unwrap_or(LOSS))?);
     // A zone also takes those nodes along that a script adds to it.
     let lost = match places.iter().all(|place| place.starts_with("zone/") && !place.contains(',')) {
@@ -260,7 +260,8 @@ fn new_nodes(all: &Nodes, count: usize, size: &str) -> String {
 }
 
 fn assumed_of_new(size: &str) -> String {
-    let resized = "; they have the same system reservations and pod limit as the saved nodes";
+    let resized = "; they copy the labels of the old nodes (also kubernetes.io/arch, but not the instance type), their \
+                   system reservations and their pod limit";
     format!("new nodes need no time to boot{}", if size.is_empty() { "" } else { resized })
 }
 

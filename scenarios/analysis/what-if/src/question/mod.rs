@@ -4,7 +4,7 @@
 
 mod asked;
 pub mod changes;
-pub(crate) mod machines;
+mod machines;
 pub mod manifests;
 pub mod trials;
 mod upgrade;

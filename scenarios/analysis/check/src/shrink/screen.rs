@@ -3,11 +3,11 @@
 use simulation::number::counted;
 use verdict::text::{brief, host, names, what};
 use verdict::{Effect, Subject};
+use what_if::screen::{COLUMNS, LINES, wrap_text};
 
 use super::experiment::Depth;
 use super::harm::{Failure, Harm};
 use super::{Conclusion, Cost, Limit, Shrinking};
-use crate::screen::{COLUMNS, LINES, wrap_text};
 
 /// Width of the column with the label of a row.
 const INDENT: usize = 11;
@@ -67,22 +67,21 @@ impl Shrinking {
     fn describe_result(&self) -> String {
         let pool = &self.pool;
         let today = counted(self.nodes_today, "node");
-        let failures = if self.has_zones { "node or zone" } else { "node" };
+        let failures = if self.has_zones { "node or zone" } else { "node (there is no second zone)" };
         match (self.result, self.fewest_nodes) {
             (Conclusion::Shrink, Some(fewest)) => format!(
-                "Shrink {pool} from {today} to {fewest}: the pods still fit, and the loss of any one {failures} \
-                 causes no outage that today's size avoids."
+                "Shrink {pool} from {today} to {fewest}: the pods still fit, and nothing new is blocked or down in \
+                 a drain, an upgrade, or the loss of any one {failures}."
             ),
             (Conclusion::NotJudged, Some(fewest)) => format!(
                 "Not judged: {pool} could go from {today} to {fewest} for the workloads that ran, but the others may \
                  need that room."
             ),
             (Conclusion::NoRoomToday, _) => format!("Do not shrink {pool} ({today}): pods lack room already today."),
-            (Conclusion::Keep, _) => {
-                format!(
-                    "Keep {pool} at {today}: with one node less, a pod would not run or move, or a failure would cause a new outage."
-                )
-            }
+            (Conclusion::Keep, _) => format!(
+                "Keep {pool} at {today}: with one node less, a pod would not run or move, or something new would be \
+                 blocked or down in a single failure."
+            ),
             (_, None) => format!("Not judged: no workload ran, so nothing shows how many nodes {pool} needs."),
         }
     }
@@ -175,6 +174,8 @@ fn describe_effect(harm: &Harm) -> String {
             "even without a failure".to_owned()
         }
         Failure::Removal => "during the drains".to_owned(),
+        Failure::Drain(node) => format!("if {} is drained", host(node)),
+        Failure::Upgrade => "in an upgrade of the nodes".to_owned(),
         Failure::Node(node) => format!("if {} is lost", host(node)),
         Failure::Zone(zone) => format!("if zone {zone} is lost"),
     };

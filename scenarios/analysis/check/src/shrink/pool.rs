@@ -1,7 +1,7 @@
 //! The nodes that `shrink` may remove, and the order in which it removes them.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use simulation::clouds;
 use simulation::session::Session;
@@ -11,17 +11,16 @@ use verdict::text::{host, names};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::quantity::Quantity;
 use wavetank_engine::objects::{Key, Kind};
+use what_if::cluster::{Cluster, Fork};
+use what_if::error::QuestionError;
+use what_if::nodes::Node;
 
 use super::VERB;
-use crate::cluster::{Cluster, Fork};
-use crate::error::QuestionError;
-use crate::nodes::{Node, list_with_finalizers};
 
 /// The question as it was read.
 pub struct Selection {
     pub(super) words: String,
     nodes: Vec<Node>,
-    with_finalizers: BTreeSet<String>,
 }
 
 impl Selection {
@@ -34,7 +33,7 @@ impl Selection {
         let words = places.join(" ");
         let nodes = cluster.nodes.select(&places)?;
 
-        let refuse = |why: String| Err(QuestionError::value(format!("{VERB} {words}"), why));
+        let refuse = |expected: String| Err(QuestionError::Value { what: format!("{VERB} {words}"), expected });
         let planes = nodes.iter().filter(|node| clouds::is_control_plane(&node.labels));
         let planes = names(planes.map(|node| host(&node.name)));
         if !planes.is_empty() {
@@ -43,8 +42,7 @@ impl Selection {
         if nodes.iter().all(|node| node.has_failed) {
             return refuse("none of these nodes is ready".to_owned());
         }
-        let with_finalizers = list_with_finalizers(cluster.objects());
-        Ok(Selection { words, nodes: nodes.into_iter().cloned().collect(), with_finalizers })
+        Ok(Selection { words, nodes: nodes.into_iter().cloned().collect() })
     }
 }
 
@@ -53,8 +51,6 @@ pub(super) struct Pool {
     pub nodes: Vec<Node>,
     /// The selected nodes that are not ready. A drain would wait for their pods in vain.
     pub left_out: Vec<String>,
-    /// The nodes of the whole cluster that have finalizers.
-    pub with_finalizers: BTreeSet<String>,
 }
 
 /// What speaks against removing a node, summed over all seeds. The first field weighs most.
@@ -90,7 +86,7 @@ impl Pool {
         for node in selection.nodes.iter().rev() {
             nodes.extend(burdens.get(&*node.name).map(|burden| (*burden, node)));
         }
-        Pool { nodes: order_by_zones(nodes), left_out, with_finalizers: selection.with_finalizers.clone() }
+        Pool { nodes: order_by_zones(nodes), left_out }
     }
 
     pub fn size(&self) -> usize {

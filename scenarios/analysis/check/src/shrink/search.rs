@@ -7,17 +7,17 @@ use serde::Serialize;
 use simulation::assumptions::Assumptions;
 use verdict::seeds::Verdicts;
 use verdict::text::{describe_drain_flag, describe_missing_volumes};
+use what_if::cluster::{Cluster, Fork};
 
 use super::experiment::{Depth, Experiment};
 use super::harm::Harms;
 use super::pool::Pool;
-use crate::cluster::Fork;
-use crate::error::AnswerError;
+use crate::survey::CheckError;
 
 pub(super) struct Search<'a> {
     pool: &'a Pool,
     /// One for each seed.
-    experiments: Vec<Experiment>,
+    experiments: Vec<Experiment<'a>>,
     /// What the latest step at each size has shown.
     harms: BTreeMap<usize, Harms>,
     pub steps: Vec<Step>,
@@ -32,9 +32,9 @@ pub(super) struct Step {
 }
 
 impl<'a> Search<'a> {
-    pub fn begin(pool: &'a Pool, forks: &[Fork]) -> Result<Self, AnswerError> {
+    pub fn begin(cluster: &'a Cluster, pool: &'a Pool, forks: &[Fork]) -> Result<Self, CheckError> {
         assert!(!forks.is_empty(), "a question has at least one seed");
-        let experiments: Vec<_> = forks.par_iter().map(Experiment::begin).collect();
+        let experiments: Vec<_> = forks.par_iter().map(|fork| Experiment::begin(cluster, fork)).collect();
         let experiments = experiments.into_iter().collect::<Result<_, _>>()?;
         Ok(Search { pool, experiments, harms: BTreeMap::new(), steps: Vec::new() })
     }
@@ -46,9 +46,14 @@ impl<'a> Search<'a> {
 
     /// What the drains of all tried sizes have shown about data on the nodes.
     pub fn describe_local_data(&self) -> Vec<String> {
-        let drained = BTreeSet::from_iter(self.experiments.iter().flat_map(|one| &one.drained_with_empty_dir));
-        let stores = BTreeSet::from_iter(self.experiments.iter().flat_map(|one| &one.stores_without_volume));
+        let drained = BTreeSet::from_iter(self.experiments.iter().flat_map(|one| &one.notes.drained_with_empty_dir));
+        let stores = BTreeSet::from_iter(self.experiments.iter().flat_map(|one| &one.notes.stores_without_volume));
         describe_missing_volumes(stores).into_iter().chain(describe_drain_flag(drained)).collect()
+    }
+
+    /// What the simulated questions take for granted.
+    pub fn list_assumed(&self) -> Result<Vec<String>, CheckError> {
+        self.experiments[0].list_assumed(self.pool)
     }
 
     pub fn has_zones(&self) -> bool {
@@ -56,7 +61,7 @@ impl<'a> Search<'a> {
     }
 
     /// A size that passes all failures with all seeds, and whose next smaller size was seen to fail.
-    pub fn find_fewest(&mut self) -> Result<usize, AnswerError> {
+    pub fn find_fewest(&mut self) -> Result<usize, CheckError> {
         let likely = self.bisect(0, Depth::Sample)?;
         if likely == self.pool.size() || self.try_size(likely, Depth::All)? {
             return Ok(likely);
@@ -71,15 +76,15 @@ impl<'a> Search<'a> {
 
     /// Those of all runs so far.
     pub fn list_assumptions(&self) -> Assumptions {
-        self.experiments.iter().flat_map(|one| one.assumptions.all()).cloned().collect()
+        self.experiments.iter().flat_map(|one| one.notes.assumptions.all()).cloned().collect()
     }
 
     pub fn list_warnings(&self) -> BTreeSet<String> {
-        self.experiments.iter().flat_map(|one| &one.warnings).cloned().collect()
+        self.experiments.iter().flat_map(|one| &one.notes.warnings).cloned().collect()
     }
 
     /// The size below `low` has failed, if there is one. Today's size passes, since it is what the others must match.
-    fn bisect(&mut self, mut low: usize, depth: Depth) -> Result<usize, AnswerError> {
+    fn bisect(&mut self, mut low: usize, depth: Depth) -> Result<usize, CheckError> {
         let mut high = self.pool.size();
         while low < high {
             let middle = low.midpoint(high);
@@ -93,7 +98,7 @@ impl<'a> Search<'a> {
     }
 
     /// Whether the size passes.
-    fn try_size(&mut self, size: usize, depth: Depth) -> Result<bool, AnswerError> {
+    fn try_size(&mut self, size: usize, depth: Depth) -> Result<bool, CheckError> {
         let seeds = if depth == Depth::All { self.experiments.len() } else { 1 };
         let experiments = self.experiments[..seeds].par_iter_mut();
         let of_seeds: Vec<_> = experiments.map(|one| one.try_size(self.pool, size, depth)).collect();

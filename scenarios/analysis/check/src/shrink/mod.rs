@@ -1,6 +1,7 @@
 //! The question `shrink`: the fewest nodes of a pool that are as safe as today's.
 //!
-//! It is no script of its own, but a search that asks `remove` and `lose`. Modules in reading order:
+//! It is no script of its own, but a search that asks `remove`, and then tries the single failures. Modules in reading
+//! order:
 //!
 //! * `pool` – the nodes, in the order in which they go; `experiment` – tries one size with one seed.
 //! * `harm` – which findings rule a size out; `search` – chooses the sizes.
@@ -23,6 +24,9 @@ use simulation::session::observer::obstacles::obstacles;
 use verdict::coverage::Coverage;
 use verdict::text::{host, names};
 use verdict::{Reason, Subject};
+use what_if::SETTLE;
+use what_if::cluster::{Cluster, Fork};
+use what_if::nodes::Node;
 
 pub use self::cost::Cost;
 use self::harm::{Harm, Harms};
@@ -30,11 +34,7 @@ use self::pool::Pool;
 pub use self::pool::Selection;
 pub use self::screen::Context;
 use self::search::{Search, Step};
-use crate::cluster::Fork;
-use crate::error::AnswerError;
-use crate::nodes::Node;
-use crate::question::machines::FINALIZERS;
-use crate::text::SETTLE;
+use crate::survey::CheckError;
 
 /// The first word of the question.
 pub const VERB: &str = "shrink";
@@ -117,10 +117,10 @@ struct Waiting {
 }
 
 impl Shrinking {
-    /// Searches in copies of `forks`, which has one for each seed. Their cluster must not add nodes by itself.
-    pub fn search(selection: &Selection, forks: &[Fork]) -> Result<Self, AnswerError> {
+    /// Searches in copies of `forks`, which has one for each seed. The cluster must not add nodes by itself.
+    pub fn search(cluster: &Cluster, selection: &Selection, forks: &[Fork]) -> Result<Self, CheckError> {
         let pool = Pool::of(selection, forks);
-        let mut search = Search::begin(&pool, forks)?;
+        let mut search = Search::begin(cluster, &pool, forks)?;
         let today = search.judge_today();
 
         let (_, settled) = forks[0].after(SETTLE)?;
@@ -152,7 +152,7 @@ impl Shrinking {
             Some(_) => Conclusion::Shrink,
         };
 
-        let has_zones = search.has_zones();
+        let assumed = [search.describe_local_data(), list_assumed(&pool, forks.len()), search.list_assumed()?].concat();
         Ok(Shrinking {
             result,
             pool: selection.words.clone(),
@@ -166,8 +166,8 @@ impl Shrinking {
             short_before: today.short_before,
             coverage,
             seeds: forks.iter().map(|fork| fork.seed).collect(),
-            assumed: [search.describe_local_data(), list_assumed(&pool, forks.len(), has_zones)].concat(),
-            has_zones,
+            assumed,
+            has_zones: search.has_zones(),
             warnings: search.list_warnings(),
             assumptions: search.list_assumptions(),
             tried: search.steps,
@@ -208,17 +208,13 @@ fn list_without_room(session: &Session, coverage: &Coverage) -> Vec<Waiting> {
 }
 
 /// What the search itself takes for granted, the most decisive first.
-fn list_assumed(pool: &Pool, seeds: usize, has_zones: bool) -> Vec<String> {
-    let failures = if has_zones { "each node and each zone" } else { "each node (there is no second zone)" };
+fn list_assumed(pool: &Pool, seeds: usize) -> Vec<String> {
     let seeds = counted(seeds, "seed");
     let mut lines = vec![
         "pod requests stay as they are; no room is kept for rollouts, later Jobs or more replicas".to_owned(),
         "harm only grows as the pool shrinks; another choice of nodes might allow fewer".to_owned(),
-        format!("{failures} is lost for 10m, with {seeds}; `--seeds` tries more"),
+        format!("a lost node or zone is back after 10m; each failure runs with {seeds}, and `--seeds` tries more"),
     ];
-    if pool.nodes.iter().any(|node| pool.with_finalizers.contains(&node.name)) {
-        lines.push(FINALIZERS.to_owned());
-    }
     if !pool.left_out.is_empty() {
         let nodes = names(pool.left_out.iter().map(|name| host(name)));
         lines.push(format!("nodes that are not ready are neither counted nor removed: {nodes}"));
