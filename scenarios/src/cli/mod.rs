@@ -237,7 +237,9 @@ fn note_removed_secrets(read: &InputRecord) {
 fn run_and_report(command: Command) -> u8 {
     // The last resort: commands contain the panics of their runs themselves, to save what they can.
     let result = panics::contain(|| run_command(command)).unwrap_or_else(|crash| Err(crash.into()));
-    result.unwrap_or_else(|error| error.report())
+    let code = result.unwrap_or_else(|error| error.report());
+    terminal::print_withheld_messages();
+    code
 }
 
 fn run_command(command: Command) -> CommandResult {

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use artifacts::Written;
 use indicatif::{ProgressBar, ProgressStyle};
-use inputs::render::hide_credentials;
+use inputs::render::{WithheldMessage, hide_credentials, take_withheld_messages};
 use script::{Run, Watcher};
 use simulation::duration;
 use simulation::number::with_commas;
@@ -60,6 +60,17 @@ pub(super) fn unwritten() -> Option<&'static str> {
 /// Prints an error, a warning or a note to standard error, as whole lines.
 pub(super) fn write_stderr(text: &str) {
     let _ = writeln!(io::stderr().lock(), "{}", filter(text).trim_end_matches('\n'));
+}
+
+/// Prints the errors of helm and other renderers, which may quote a password, unless standard error may be a log. Some
+/// CI systems give their jobs a terminal.
+pub(super) fn print_withheld_messages() {
+    let is_in_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty() && value != "false");
+    if io::stderr().is_terminal() && !is_in_ci {
+        for WithheldMessage { source, text } in take_withheld_messages() {
+            write_stderr(&format!("\nnote: the whole message of {source}:\n  {}", text.replace('\n', "\n  ")));
+        }
+    }
 }
 
 /// From now on, all that is printed passes the filter for credentials.

@@ -94,7 +94,7 @@ fn helm_starts_only_by_the_word_of_the_command_line() {
     with_own_programs(&folder, "run lab.rhai").ends(2).prints_error("--allow-run");
     assert!(!folder.0.join("bin/helm.log").exists());
 
-    with_own_programs(&folder, "check web --set a=$(b);c --release=--debug").ends(2).prints_error("helm fails: no");
+    with_own_programs(&folder, "check web --set a=$(b);c --release=--debug").ends(2).prints_error("helm fails");
     assert!(folder.read("bin/helm.log").ends_with("--set=a=$(b);c\n--\n--debug\n./chart\n[1]\n"));
 }
 

@@ -115,6 +115,7 @@ pub use information::KUSTOMIZE;
 pub use kubeconfig::Kubeconfigs;
 pub use kustomize::{
     FROM_HELM, KUSTOMIZATIONS, KustomizeError, Kustomized, is_remote_resource, kustomized, kustomized_with_origins,
+    remove_quoted_yaml,
 };
 pub use patch::three_way;
 use replay::{Session, Stop};

@@ -55,6 +55,7 @@ pub enum ProgramError {
     TooSlow(Program, u64),
     TooLarge(Program),
     Interrupted(Program),
+    /// With all that the program has printed to standard error.
     Failed(Program, String),
     System(Program, String),
 }
@@ -76,7 +77,7 @@ impl ProgramError {
                 Diagnostic::new(format!("{program} was stopped, because it printed more than {MAX_OUTPUT} bytes"))
             }
             ProgramError::Interrupted(program) => Diagnostic::new(format!("{program} was stopped by a signal")),
-            ProgramError::Failed(program, why) => Diagnostic::new(format!("{program} fails: {why}")),
+            ProgramError::Failed(program, why) => Diagnostic::new(format!("{program} fails: {}", brief(why))),
             ProgramError::System(program, why) => Diagnostic::new(format!("cannot run {program}: {why}")),
         }
     }
@@ -129,7 +130,9 @@ impl Program {
         }
         let message = String::from_utf8_lossy(&content(stderr).map_err(system)?).into_owned();
         let scratch = command.get_current_dir().map(|folder| format!("{}/", folder.display())).unwrap_or_default();
-        Err(ProgramError::Failed(self, brief(&message.replace(&scratch, "")).unwrap_or_else(|| status.to_string())))
+        let mut message = message.replace(&scratch, "").trim().to_owned();
+        message.retain(|c| !c.is_control() || c == '\n' || c == '\t');
+        Err(ProgramError::Failed(self, if message.is_empty() { status.to_string() } else { message }))
     }
 
     #[expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "a real program takes real time")]
@@ -224,11 +227,11 @@ fn content(mut file: File) -> io::Result<Vec<u8>> {
 }
 
 /// An error in one line, without the warnings before it, and without advice on flags that wavetank lacks.
-fn brief(message: &str) -> Option<String> {
+pub(crate) fn brief(message: &str) -> String {
     let start = message.lines().position(|line| line.to_lowercase().starts_with("error: "));
     let lines = message.lines().skip(start.unwrap_or(0)).filter(|line| !line.starts_with("Use --debug"));
     let words: Vec<&str> = lines.flat_map(str::split_whitespace).skip(usize::from(start.is_some())).collect();
-    (!words.is_empty()).then(|| words.join(" ").chars().filter(|c| !c.is_control()).take(MAX_MESSAGE).collect())
+    words.join(" ").chars().take(MAX_MESSAGE).collect()
 }
 
 #[cfg(all(test, unix))]

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use diagnostics::Diagnostic;
 
-use crate::program::{Call, Program, ProgramError, TIME_LIMIT};
+use crate::program::{Call, Program, ProgramError, TIME_LIMIT, brief};
 use crate::{Disk, Entry, Links, RealDisk, TemporaryFile};
 
 /// The folder into which `wavetank fetch` downloads charts and other repositories.
@@ -97,7 +97,7 @@ impl Revision {
     /// there since is no part of the change.
     pub fn open(folder: &Path, name: &str) -> Result<Revision, RevisionError> {
         let root = line(folder, &["rev-parse", "--show-toplevel"]).map_err(|error| match error {
-            ProgramError::Failed(_, why) => RevisionError::NoRepository { name: name.to_owned(), why },
+            ProgramError::Failed(_, why) => RevisionError::NoRepository { name: name.to_owned(), why: brief(&why) },
             other => other.into(),
         })?;
         let root = Path::new(&root).canonicalize().unwrap_or_else(|_| root.into());

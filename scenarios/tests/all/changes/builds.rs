@@ -79,7 +79,5 @@ fn only_what_the_real_tool_newly_rejects_is_blocked() {
 fn with_real_helm_only_a_chart_that_fails_in_any_cluster_is_blocked() {
     let table = Table::read();
     let answers: String = table.with_helm.iter().map(|row| table.answer(row, "--allow-run helm")).collect();
-    // Each version of helm has its own wording.
-    let message = regex::Regex::new("helm fails: .*").unwrap();
-    insta::assert_snapshot!("answers_with_helm", message.replace_all(&answers, "helm fails: …"));
+    insta::assert_snapshot!("answers_with_helm", answers);
 }

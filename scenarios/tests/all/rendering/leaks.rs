@@ -5,7 +5,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::os::unix::process::ExitStatusExt;
 use std::process::Command;
 
-use super::{FLUX, deployment, gate, git, with_chart, with_commit, with_files};
+use super::{CHART, FLUX, deployment, gate, git, with_chart, with_commit, with_files};
 
 const TOKEN: &str = "Tulip9Harbour";
 
@@ -71,7 +71,7 @@ fn with_real_helm_no_error_has_a_value_of_the_chart() {
         texts.extend(
             folder.files().iter().filter(|name| name.starts_with("out/")).map(|name| read_lossy(&folder, name)),
         );
-        assert!(texts.iter().any(|text| text.contains("web/templates/db.yaml") && text.contains("REDACTED")), "{line}");
+        assert!(texts.iter().any(|text| text.contains("web/templates/db.yaml")), "{line}");
         assert!(texts.iter().all(|text| !text.contains(TOKEN)), "{line}: {texts:?}");
     }
 }
@@ -81,10 +81,73 @@ fn read_lossy(folder: &crate::folder::Folder, name: &str) -> String {
 }
 
 #[test]
-fn the_error_of_a_command_has_no_value_of_the_repository() {
-    let folder = with_commit(&[("values.yaml", &format!("password: {TOKEN}"))]);
-    let outcome = folder.run_words(&["check", "--render", "cat values.yaml >&2; exit 1"]);
-    outcome.ends(2).prints_error("fails: password: REDACTED");
+#[ignore = "needs helm"]
+fn with_real_helm_a_log_has_the_place_of_an_error() {
+    let schema = r#"{"required": ["a", "b"], "properties": {"db": {"properties": {"password": {"pattern": "^a$"}}}}}"#;
+    let helpers = r#"{{ define "port" }}{{ .Values.db.tls.port }}{{ end }}
+        {{ define "host" }}{{ required "set \"host\"" .Values.host }}{{ end }}"#;
+    let mut errors = String::new();
+    for (file, text) in [
+        ("templates/a.yaml", r#"a: {{ required "set tls.name" .Values.tls }}"#),
+        ("templates/a.yaml", "{{ fail (urlquery .Values.db.password) }}"),
+        ("templates/a.yaml", "{{ fail (b64enc .Values.db.password) }}"),
+        ("templates/a.yaml", &format!("{{a: {TOKEN}, b: {{{{ .Values.b.c }}}} }}")),
+        ("templates/a.yaml", r#"{{ include "port" . }}"#),
+        ("templates/a.yaml", r#"{{ include "host" . }}"#),
+        ("templates/a.yaml", "{{ if }}"),
+        ("templates/a.yaml", "a: b\nc: d: {{ .Values.db.password }}"),
+        ("charts/db/templates/a.yaml", "{{ range .Values.password }}{{ end }}"),
+        ("values.schema.json", schema),
+        ("values.yaml", &format!("a: b\nc: d: {TOKEN}")),
+    ] {
+        let folder = with_files(&[
+            ("web/Chart.yaml", CHART),
+            ("web/charts/db/Chart.yaml", &CHART.replace("web", "db")),
+            ("web/templates/_helpers.tpl", helpers),
+            ("prod.yaml", &format!("db: {{password: '{TOKEN}&'}}")),
+            (&format!("web/{file}"), text),
+        ]);
+        errors += &folder.run(&format!("check web --values prod.yaml --set token={TOKEN}")).ends(2).stderr;
+    }
+    insta::assert_snapshot!(errors);
+}
+
+#[test]
+fn the_built_in_kustomize_quotes_no_value() {
+    for kustomization in [
+        "secretGenerator: [{name: db, literals: [TOKEN]}]",
+        "secretGenerator: [{name: db, literals: [*TOKEN]}]",
+        "patchesStrategicMerge: ['{stringData: {a: TOKEN}}']",
+        "secretGenerator: [{name: db, literals: [{{TOKEN}}]}]",
+        "patches: [{patch: 'stringData: {a: *TOKEN}'}]",
+        "patches: [{patch: 'stringData: {a: !!int TOKEN}'}]",
+    ] {
+        let folder = with_files(&[("k/kustomization.yaml", &kustomization.replace("TOKEN", TOKEN))]);
+        let error = folder.run("import k").ends(2).prints_error("k/kustomization.yaml").stderr;
+        assert!(!error.contains(TOKEN), "{error}");
+    }
+}
+
+#[test]
+#[ignore = "needs `script` of util-linux"]
+fn only_a_person_at_a_terminal_sees_the_error_of_a_program() {
+    let script = format!("echo '{}'", deployment("web", "3"));
+    let folder = with_commit(&[("render.sh", &script), ("password", TOKEN)]);
+    folder.write("render.sh", "cat password >&2; exit 1");
+
+    for (variable, redirection, is_shown) in [("", "", true), ("true", "", false), ("", "2>&1 | cat", false)] {
+        let line = format!("\"$PROGRAM\" check --base main --render 'sh render.sh' --only drain {redirection}");
+        let mut command = Command::new("script");
+        command.args(["--quiet", "--command", &line, "/dev/null"]).env("CI", variable).current_dir(&folder.0);
+        command.env("PROGRAM", env!("CARGO_BIN_EXE_wavetank")).env("SHELL", "/bin/sh");
+        let screen = String::from_utf8(command.output().unwrap().stdout).unwrap();
+
+        assert!(screen.contains("the command of --render fails"), "{screen}");
+        assert_eq!(screen.contains(TOKEN), is_shown, "{screen}");
+        for name in folder.files().iter().filter(|name| name.starts_with("out/")) {
+            assert!(!read_lossy(&folder, name).contains(TOKEN), "{name}");
+        }
+    }
 }
 
 #[test]

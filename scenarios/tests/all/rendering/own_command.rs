@@ -41,7 +41,7 @@ fn objects_may_be_within_json() {
 #[test]
 fn a_command_that_does_not_work_passes_no_gate() {
     let folder = with_renderer();
-    gate(&folder, "echo no such file >&2; exit 3", "--base main").ends(2).prints_error("--render fails: no such file");
+    gate(&folder, "echo no such file >&2; exit 3", "--base main").ends(2).prints_error("--render fails");
     gate(&folder, "true", "--base main").ends(2).prints_error("has no Kubernetes objects");
     gate(&folder, "sleep 600", "--render-timeout 100ms").ends(2).prints_error("--render-timeout");
 

@@ -119,7 +119,9 @@ fn pairs(layer: &Layer<'_>, spec: &Value) -> Result<Vec<(String, Vec<u8>)>, Fail
 
     for literal in strings(spec, "/literals") {
         let Some((key, value)) = literal.split_once('=').filter(|(key, _)| !key.is_empty()) else {
-            return Err(Failure::Unbuildable(format!("invalid literal source {literal}, expected key=value")));
+            // kustomize quotes the literal, which may be a password.
+            let called = text(spec, "/name");
+            return Err(Failure::Unbuildable(format!("invalid literal source of {called}, expected key=value")));
         };
         let quoted = ['"', '\''].iter().find_map(|quote| value.strip_prefix(*quote)?.strip_suffix(*quote));
         pairs.push((key.to_owned(), quoted.unwrap_or(value).into()));

@@ -26,6 +26,7 @@ use api::{yaml, yaml_out};
 use serde_json::Value;
 
 use self::item::{Item, check_unique, group_and_version, or};
+pub use self::scalars::remove_quoted_yaml;
 use super::errors::Failure;
 use super::files::{Files, SavedFile};
 use super::flags::{Args, Flag, Takes};

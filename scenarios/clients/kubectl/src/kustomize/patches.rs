@@ -22,12 +22,16 @@ use crate::errors::Reason;
 /// `patchesStrategicMerge`: files or the patches themselves.
 pub(super) fn strategic(layer: &Layer<'_>, items: &mut Vec<Item>) -> Result<(), Failure> {
     for entry in strings(&layer.kustomization, "/patchesStrategicMerge") {
+        // The text of a patch may have a password, so no message quotes it.
+        let is_inline = entry.contains('\n') || entry.starts_with('{');
+        let source = if is_inline { "the kustomization" } else { entry };
         let patches = match Item::read_all(entry, "") {
             Ok(inline) => inline,
+            Err(why) if is_inline => return Err(unreadable(source, why)),
             Err(_) => Item::read_all(&layer.read(entry)?, entry).map_err(|why| unreadable(entry, why))?,
         };
         if patches.is_empty() {
-            return Err(Failure::message(format!("patch appears to be empty; file={entry}")));
+            return Err(Failure::message(format!("patch appears to be empty; file={source}")));
         }
         for patch in patches {
             let target = target_of(&patch, items)?;

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use crate::errors::Reason;
 use api::size::Allowance;
 use api::yaml::{self, Scalar};
+use regex::Regex;
 use serde_json::Value;
 
 /// Precedes the spelling of a scalar. It is no character of Unicode, so no YAML file has it.
@@ -59,12 +60,12 @@ pub(super) fn documents(text: &str) -> Result<Vec<Document>, Reason> {
             }
             if is_unusual_time(&scalar) {
                 lacks_feature = true;
-                return Err(format!("the time {} without quotes is not simulated", scalar.text));
+                return Err("this form of a time without quotes is not simulated".to_owned());
             }
             read(&scalar)
         });
         let value = value.map_err(|why| {
-            let text = format!("in the document at line {line}: yaml: {why}");
+            let text = format!("in the document at line {line}: yaml: {}", remove_quoted_yaml(&why));
             if lacks_feature { Reason::NotSimulated(text) } else { Reason::Wrong(text) }
         })?;
 
@@ -73,6 +74,14 @@ pub(super) fn documents(text: &str) -> Result<Vec<Document>, Reason> {
         }
     }
     Ok(documents)
+}
+
+/// An error of the YAML parser without the anchor, the tagged value or the mapping that it quotes. A password without
+/// quotes may be read as any of them.
+#[doc(hidden)]
+pub fn remove_quoted_yaml(error: &str) -> String {
+    let quoted = Regex::new(r" '[^']{2}.*'| `(?s:.*)`|: (map)?\[(?s:.*)").expect("it is valid");
+    quoted.replace(error, "").into_owned()
 }
 
 fn is_unusual_time(scalar: &Scalar<'_>) -> bool {

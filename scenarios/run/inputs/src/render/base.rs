@@ -37,6 +37,7 @@ impl AtRevision<'_> {
         let mut old = Tree::named(self.files, paths);
         old.unversioned.clone_from(self.unversioned);
         old.open(&new.root);
+        old.is_base = true;
         old
     }
 

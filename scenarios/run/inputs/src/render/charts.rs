@@ -335,7 +335,7 @@ fn fits(found: &str, range: &str) -> bool {
     found == range || range.split("||").any(is_in)
 }
 
-fn document(files: &Bundle, name: &str) -> Result<Value, String> {
+pub(super) fn document(files: &Bundle, name: &str) -> Result<Value, String> {
     api::yaml_document(&decode_marked(files.get(Path::new(name)).ok_or(kubectl::MISSING)?.clone())?)
 }
 

@@ -16,23 +16,23 @@ use super::edited_files::add_edited_files;
 use super::environments::{self, Compared, Unit};
 use super::error::RenderError;
 use super::options::Options;
-use super::plain::small_text;
-use super::quoted_values::hide_values;
 use super::rendered::{Rendered, Unrendered};
-use super::tree::{Bundle, Tree, digest, has_extension, relative};
+use super::tree::{Tree, digest};
+use super::withheld::withhold_message;
 use crate::files::UserFiles;
 
 /// The file that the objects are said to be in.
 const OUTPUT: &str = "--render";
-/// A log of CI masks the secrets of its job, and a comment does not.
-const HIDDEN_ERROR: &str = "the command of --render fails; its error may quote a secret, so only standard error has it";
+/// It does not repeat the command, whose arguments may be passwords.
+const FAILURE: &str =
+    "the command of --render fails; its message is shown only in a terminal, or if you run it yourself";
 
 /// Lines for the shell, from the command line. Each is a unit, and so may be an environment.
 pub struct Commands<'a> {
     pub lines: &'a [String],
     /// For each run of one of them.
     pub limit: Duration,
-    /// Gets the errors of a command that a report leaves out.
+    /// Gets a note if a command fails for the base, which a report may leave out.
     pub log: fn(&str),
 }
 
@@ -112,13 +112,17 @@ impl Commands<'_> {
                     read_output(output.printed, is_base)
                 }
                 Err(error @ ProgramError::Interrupted(_)) => return Err(error.into()),
-                Err(ProgramError::Failed(program, error)) => {
-                    Err(ProgramError::Failed(program, hide_values(program, &[], &read_inputs(tree), &error)).into())
+                Err(ProgramError::Failed(program, message)) => {
+                    withhold_message(&program.to_string(), is_base, message);
+                    if is_base {
+                        (self.log)(&format!("note: for the base, {FAILURE}"));
+                    }
+                    Err(RenderError::Unsupported(FAILURE.to_owned()))
                 }
                 Err(error) => Err(error.into()),
             };
 
-            let rendered = rendered.or_else(|error| self.describe_failure(line, error, revision))?;
+            let rendered = rendered.or_else(|error| describe_failure(line, error, revision))?;
             if !rendered.objects.is_empty() {
                 working.push(line.clone());
             }
@@ -135,44 +139,19 @@ impl Commands<'_> {
         });
         Ok(Printed { units: into_units(candidates), usage, working })
     }
-
-    /// A command that works for no revision is an error of the command line, and no part of a report.
-    fn describe_failure(
-        &self,
-        line: &str,
-        mut error: RenderError,
-        revision: Revision<'_>,
-    ) -> Result<Rendered, RenderError> {
-        let side = match revision {
-            Revision::Base => "base",
-            Revision::Current(working) if !error.is_fatal() && working.iter().any(|it| it == line) => "change",
-            Revision::Current(_) => return Err(error),
-        };
-        if let RenderError::Program(ProgramError::Failed(..)) = error {
-            (self.log)(&format!("note: for the {side}, {error}"));
-            error = RenderError::Unsupported(HIDDEN_ERROR.to_owned());
-        }
-        if let Revision::Current(_) = revision {
-            error = error.into_rejection();
-        }
-        let failure = Unrendered::new(format!("File {OUTPUT}"), OUTPUT.into(), &error, digest([line]));
-        Ok(Rendered { unrendered: vec![failure], ..Rendered::default() })
-    }
 }
 
-/// The files of the repository that may have Secrets or values. A command that fails does not show which it has read.
-fn read_inputs(tree: &mut Tree) -> Bundle {
-    let root = tree.root.clone();
-    tree.open(&root);
-    let mut files = Bundle::new();
-    for file in tree.below(&root, &|_| true).into_iter().flatten() {
-        if (has_extension(&file, &["yaml", "yml", "env", "gotmpl"]) || file.ends_with(".env"))
-            && let Some(text) = small_text(tree, &file)
-        {
-            files.insert(relative(&root, &file), text.into_bytes());
+/// A command that works for no revision is an error of the command line, and no part of a report.
+fn describe_failure(line: &str, error: RenderError, revision: Revision<'_>) -> Result<Rendered, RenderError> {
+    let error = match revision {
+        Revision::Base => error,
+        Revision::Current(working) if !error.is_fatal() && working.iter().any(|it| it == line) => {
+            error.into_rejection()
         }
-    }
-    files
+        Revision::Current(_) => return Err(error),
+    };
+    let failure = Unrendered::new(format!("File {OUTPUT}"), OUTPUT.into(), &error, digest([line]));
+    Ok(Rendered { unrendered: vec![failure], ..Rendered::default() })
 }
 
 fn read_output(printed: Vec<u8>, may_be_empty: bool) -> Result<Rendered, RenderError> {

@@ -10,7 +10,7 @@ use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use regex::{Captures, Regex, RegexBuilder};
 use serde_json::Value;
 
-pub(super) const HIDDEN: &str = "REDACTED";
+const HIDDEN: &str = "REDACTED";
 /// Shorter texts occur in a report by chance. [bytes]
 const SHORTEST: usize = 6;
 /// The same for a word in lower case, such as `production`. [bytes]

@@ -1,9 +1,10 @@
 //! Renders a chart with `helm template`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api::json::text;
+use diagnostics::Diagnostic;
 use host_files::program::{Program, ProgramError};
 use import::text::decode_marked;
 use objects::Kind;
@@ -19,6 +20,7 @@ use super::random_names::rename_jobs;
 use super::release::HelmRun;
 use super::rendered::{Object, Rendered, Tool, or};
 use super::tree::{Bundle, Tree, digest, digest_call, has_extension, join};
+use super::withheld::{quote_path, withhold_message};
 use crate::files::Role;
 
 /// That of the simulated cluster.
@@ -36,6 +38,8 @@ pub(super) struct HelmCall {
     pub namespace: String,
     /// The last one wins.
     pub values: Vec<Values>,
+    /// Those of `values` that are files of the user, as they are shown, by their number from 1.
+    pub value_files: BTreeMap<usize, PathBuf>,
     /// Further flags, each with `=` and its value.
     pub flags: Vec<String>,
     /// The last file with values, as it is shown.
@@ -89,6 +93,7 @@ impl HelmCall {
 
     pub fn add_file(&mut self, tree: &mut Tree, path: &Path) -> Result<(), RenderError> {
         self.values.push(Values::Text(tree.text(path, Role::File)?));
+        self.value_files.insert(self.values.len(), tree.shown(path));
         self.remedy_file = Some(tree.shown(path));
         Ok(())
     }
@@ -145,7 +150,7 @@ impl HelmCall {
             }
             None => tree.run(Program::Helm, &arguments, &files),
         };
-        let output = output.map_err(|error| self.explain_failure(error, tree, path, &arguments, &files))?;
+        let output = output.map_err(|error| self.explain_failure(error, tree, path, &chart))?;
 
         rendered.append(self.objects(tree, &output, &chart, path)?);
         // Argo CD and kustomize know no upgrade, and draw new names each time.
@@ -163,24 +168,29 @@ impl HelmCall {
     }
 
     /// A failure is a rejection if helm had all that it has in the real cluster.
-    fn explain_failure(
-        &self,
-        error: ProgramError,
-        tree: &Tree,
-        chart: &Path,
-        arguments: &[String],
-        files: &Bundle,
-    ) -> RenderError {
-        let Some(message) = tree.recall_error(arguments, files) else { return error.into() };
-        let failure = HelmFailure { message, files };
-        let diagnostic = error.diagnostic();
+    fn explain_failure(&self, error: ProgramError, tree: &Tree, path: &Path, chart: &Chart) -> RenderError {
+        let ProgramError::Failed(_, printed) = error else { return error.into() };
+        let failure = HelmFailure::new(&printed, chart, &self.value_files);
+        let description = failure.describe(tree, path);
+        let command = self.suggest_command(&tree.shown(path));
+        let why = format!("helm fails: {description}; its whole message is shown only in a terminal, or by {command}");
+        withhold_message(&format!("helm for {}", tree.shown(path).display()), tree.is_base, printed.clone());
 
         let depends_on_values = failure.depends_on_values();
-        let is_assumed = self.has_unknown_values || tree.assumed_charts.contains(chart);
+        let is_assumed = self.has_unknown_values || tree.assumed_charts.contains(path);
         if failure.depends_on_cluster() || depends_on_values && is_assumed {
-            return RenderError::Unsupported(diagnostic.to_string());
+            return RenderError::Unsupported(why);
         }
-        RenderError::Rejected(Box::new(Rejection { diagnostic, place: failure.locate(tree, chart), depends_on_values }))
+        let place = failure.locate(tree, path);
+        RenderError::Rejected(Box::new(Rejection { diagnostic: Diagnostic::new(why), place, depends_on_values }))
+    }
+
+    /// How the user can repeat this call. It names files of values, but no value.
+    fn suggest_command(&self, chart: &Path) -> String {
+        let files = String::from_iter(self.value_files.values().map(|file| format!(" -f {}", quote_path(file))));
+        let is_complete = self.flags.is_empty() && self.values.len() == self.value_files.len();
+        let rest = if is_complete { "" } else { " with the same values" };
+        format!("`helm template {}{files}`{rest}", quote_path(chart))
     }
 
     fn arguments(&self) -> Vec<String> {

@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use api::json::{name, namespace, text};
 use diagnostics::Place;
 use host_files::program::{Program, ProgramError};
-use kubectl::{KUSTOMIZATIONS, Kustomized};
+use kubectl::{KUSTOMIZATIONS, KustomizeError, Kustomized};
 use serde_json::{Value, json};
 
 use super::error::RenderError;
 use super::layers::{Layers, OF_CHARTS, kustomization_in, read_kustomization};
-use super::quoted_values::hide_values;
 use super::rendered::{Object, Rendered, Tool, non_empty, or};
-use super::tree::{Bundle, Tree, join, with_slashes};
+use super::tree::{Bundle, Tree, join, parent, with_slashes};
+use super::withheld::{quote_path, withhold_message};
 use crate::files::Role;
 
 const ORIGIN: &str = "config.kubernetes.io/origin";
@@ -93,7 +93,11 @@ fn edit(kustomization: &mut Value, edits: &Value) {
     }
 }
 
-pub(super) fn build_with_either(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kustomized>, RenderError> {
+pub(super) fn can_build(layers: &mut Layers<'_>, folder: &Path) -> bool {
+    layers.build(folder).is_ok() || with_real(layers, folder).is_ok()
+}
+
+fn build_with_either(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kustomized>, RenderError> {
     let refusal = match layers.build(folder) {
         Ok(built) => return Ok(built),
         Err(refusal) => refusal,
@@ -101,18 +105,42 @@ pub(super) fn build_with_either(layers: &mut Layers<'_>, folder: &Path) -> Resul
     let is_complete = !layers.lacks_secrets && layers.found.unrendered.is_empty();
     match with_real(layers, folder) {
         Err(ProgramError::NotAllowed(_)) => {
-            // The built-in kustomize quotes what the real one does.
-            let why = layers.tree.shortened(&hide_values(Program::Kustomize, &[], &layers.files, &refusal.message));
+            let why = layers.tree.shortened(&refusal.message);
             Err(if is_complete && refusal.is_certain { RenderError::rejected(why) } else { RenderError::Refused(why) })
         }
-        Err(ProgramError::Failed(program, why)) => {
+        Err(ProgramError::Failed(_, message)) => {
+            let source = format!("kustomize for {}", layers.tree.shown(folder).display());
+            withhold_message(&source, layers.tree.is_base, layers.tree.shortened(&message.replace(COPY, "")));
+
             // The team may well run kustomize with `--enable-helm` or `--enable-alpha-plugins`.
-            let needs_flag = why.contains("--enable-");
-            let error = ProgramError::Failed(program, layers.tree.shortened(&why.replace(COPY, "")));
-            Err(if is_complete && !needs_flag { RenderError::rejected(error) } else { error.into() })
+            let needs_flag = message.contains("--enable-");
+            let why = describe_failure(layers, folder, &refusal, &message);
+            Err(if is_complete && !needs_flag { RenderError::rejected(why) } else { RenderError::Unsupported(why) })
         }
         built => Ok(built?),
     }
+}
+
+/// Why the real kustomize fails, without a word of its message. The built-in one may know the cause.
+fn describe_failure(layers: &Layers<'_>, folder: &Path, refusal: &KustomizeError, message: &str) -> String {
+    let tree = &*layers.tree;
+    let mut description = "kustomize fails".to_owned();
+    if refusal.is_certain {
+        description += &format!(": {}", tree.shortened(&refusal.message));
+    } else {
+        // The message goes from the outermost layer to the innermost, and a file may follow its folder.
+        let paths = layers.files.keys().flat_map(|file| [file.as_path(), parent(file)]);
+        let named = paths.filter_map(|path| Some((message.rfind(&format!("{COPY}/{}", with_slashes(path)))?, path)));
+        if let Some((_, path)) = named.max() {
+            description += &format!(" in {}", tree.shown(layers.find_original(path)).display());
+        }
+    }
+
+    description += "; its whole message is shown only in a terminal";
+    if kustomization_in(tree, folder).is_some() {
+        description += &format!(", or by `kustomize build {}`", quote_path(&tree.shown(folder)));
+    }
+    description
 }
 
 fn with_real(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kustomized>, ProgramError> {

@@ -16,7 +16,7 @@ use super::charts::{self, Wanted, is_chart};
 use super::credentials::note_stray_lines;
 use super::error::{Cause, RenderError};
 use super::helm::HelmCall;
-use super::kustomize::build_with_either;
+use super::kustomize::can_build;
 use super::plain::is_encrypted;
 use super::remote::Remote;
 use super::rendered::{Rendered, Unrendered, or};
@@ -78,6 +78,7 @@ pub(super) fn read_kustomization(tree: &mut Tree, file: &Path) -> Result<Value, 
         Ok(_) => Err(tree.error(file, "kustomization.yaml is empty").into_rejection()),
         Err(why) => {
             let line = import::documents(&content).err().map_or(1, |(line, _)| line);
+            let why = kubectl::remove_quoted_yaml(&why);
             let error = tree.error(file, format!("invalid Kustomization: {why}")).into_rejection();
             Err(error.or_at(|| Some(Place::line(tree.shown(file), line))))
         }
@@ -157,7 +158,7 @@ impl<'a> Layers<'a> {
     fn keep_what_builds(&mut self, folder: &Path, file: &Path, whole: Value) -> bool {
         let mut builds = |kustomization: &Value| {
             self.files.insert(file.to_owned(), api::yaml_text(kustomization).into_bytes());
-            build_with_either(self, folder).is_ok()
+            can_build(self, folder)
         };
         if builds(&whole) {
             return true;

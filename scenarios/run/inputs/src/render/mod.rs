@@ -12,7 +12,7 @@
 //! * `definitions`, with `known_fields` – the custom resources of a change, with the definitions that they must fit.
 //! * `accounting`, with `relevance` – the changed files that nothing has read; `instructions` – the same for fields.
 //! * `rendered` – the result, with the `release` of each object; `shared_objects` – those with several releases.
-//! * `credentials` – what no report may show; `quoted_values` – the same for the errors of other programs.
+//! * `credentials` – what no report may show; `withheld` – the errors of other programs, for a terminal only.
 //! * `sources` – passes it, and saved clusters, to `import`.
 
 mod accounting;
@@ -43,7 +43,6 @@ mod parsed;
 mod pinning;
 mod plain;
 mod projects;
-mod quoted_values;
 mod random_names;
 mod refusals;
 mod release;
@@ -54,6 +53,7 @@ mod shared_objects;
 pub mod sources;
 mod tree;
 mod variables;
+mod withheld;
 
 use std::path::{Path, PathBuf};
 
@@ -76,6 +76,7 @@ pub use self::rendered::{
     Delivery, MAX_REPLICAS, NOTE, Object, Origin, Rendered, Tool, UNRENDERED, Unrendered, name_generated_hook,
 };
 use self::tree::Tree;
+pub use self::withheld::{WithheldMessage, take_withheld_messages};
 use crate::files::{Folder, UserFiles};
 
 /// The environments in what the command line names, with their names; at least one.

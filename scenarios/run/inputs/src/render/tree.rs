@@ -14,7 +14,6 @@ use sha2::{Digest as _, Sha256};
 use super::charts::{Stored, is_chart};
 use super::error::RenderError;
 use super::parsed::Parsed;
-use super::quoted_values::hide_values;
 use super::release::InstalledReleases;
 use super::remote::Remote;
 use super::rendered::Object;
@@ -40,6 +39,8 @@ pub(super) struct Tree {
     /// What git does not have, and a search leaves out.
     pub unversioned: BTreeSet<PathBuf>,
     pub names_chart: bool,
+    /// Whether the files are those of the git revision with which a change is compared.
+    pub is_base: bool,
     pub installed: InstalledReleases,
     pub log: Vec<(PathBuf, Digest)>,
     /// What programs have printed, by their input. Most of it is the same before and after a change.
@@ -101,6 +102,7 @@ impl Tree {
             opened: BTreeSet::new(),
             unversioned: BTreeSet::new(),
             names_chart: false,
+            is_base: false,
             installed: InstalledReleases::default(),
             log: Vec::new(),
             outputs: BTreeMap::new(),
@@ -264,26 +266,12 @@ impl Tree {
         ))
     }
 
-    /// The error has no confidential value of the arguments and files.
+    /// The text of [`ProgramError::Failed`] may quote a password, and so must not become a [`RenderError`].
     pub fn run(&mut self, program: Program, arguments: &[String], files: &Bundle) -> Result<String, ProgramError> {
         let input = digest_call(arguments, files);
         let call = Call { program, arguments, files, is_named: program == Program::Helm && self.names_chart };
         let output = self.outputs.entry(input).or_insert_with(|| self.files.disk().run(&call));
-        match output {
-            Ok(bytes) => Ok(String::from_utf8_lossy(bytes).into_owned()),
-            Err(ProgramError::Failed(_, error)) => {
-                Err(ProgramError::Failed(program, hide_values(program, arguments, files, error)))
-            }
-            Err(error) => Err(error.clone()),
-        }
-    }
-
-    /// The error of an earlier run with all its words, to find out what kind of error it is. It must not be shown.
-    pub fn recall_error(&self, arguments: &[String], files: &Bundle) -> Option<&str> {
-        match self.outputs.get(&digest_call(arguments, files))? {
-            Err(ProgramError::Failed(_, error)) => Some(error),
-            _ => None,
-        }
+        output.as_ref().map(|bytes| String::from_utf8_lossy(bytes).into_owned()).map_err(Clone::clone)
     }
 }
 
