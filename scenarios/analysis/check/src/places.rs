@@ -27,6 +27,9 @@ pub struct Place {
     pub file: String,
     /// From 1.
     pub line: usize,
+    /// The packed dependency of a chart that has the object. The line only installs it.
+    #[serde(skip)]
+    dependency: Option<String>,
 }
 
 /// One change of a remedy that was seen to work.
@@ -64,7 +67,13 @@ pub struct Places {
 
 impl Place {
     pub fn new(file: &Path, line: usize) -> Self {
-        Place { file: shown(file), line: line.max(1) }
+        Place { file: shown(file), line: line.max(1), dependency: None }
+    }
+
+    /// `line` is that of a field, if the file of the object has it.
+    fn in_origin(origin: &Origin, line: Option<usize>) -> Self {
+        let dependency = if origin.is_packed { origin.dependency.clone() } else { None };
+        Place { dependency, ..Place::new(&origin.file, line.unwrap_or(origin.line)) }
     }
 
     pub(crate) fn read_line(&self) -> Option<String> {
@@ -74,7 +83,10 @@ impl Place {
 
 impl Display for Place {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.file, self.line)
+        match &self.dependency {
+            Some(name) => write!(f, "{}:{} (dependency {name})", self.file, self.line),
+            None => write!(f, "{}:{}", self.file, self.line),
+        }
     }
 }
 
@@ -137,7 +149,7 @@ impl Places {
     pub(crate) fn of(&self, who: &Subject, keys: &[&str]) -> Option<Place> {
         let Some(origin) = self.origin(who) else { return self.others.get(who).cloned() };
         let field = keys.first().and_then(|_| find_line(&text_of(&origin.file)?, origin.line, keys));
-        Some(Place::new(&origin.file, field.unwrap_or(origin.line)))
+        Some(Place::in_origin(origin, field))
     }
 
     /// The line of a field; if the file lacks it, that of the nearest field around it.
@@ -145,7 +157,7 @@ impl Places {
         let origin = self.origin(who)?;
         let text = text_of(&origin.file);
         let line = (1..=keys.len()).rev().find_map(|depth| find_line(text.as_ref()?, origin.line, &keys[..depth]));
-        Some(Place::new(&origin.file, line.unwrap_or(origin.line)))
+        Some(Place::in_origin(origin, line))
     }
 
     /// The first line with this word, from the field with these keys on.
@@ -155,7 +167,7 @@ impl Places {
         let lines = (1..).zip(text.lines()).skip(find_line(&text, origin.line, keys)? - 1);
         let has_word = |line: &str| line.split(|c: char| !c.is_alphanumeric() && c != '-').any(|it| it == word);
         let (number, _) = lines.take_while(|(_, line)| !line.starts_with("---")).find(|(_, line)| has_word(line))?;
-        Some(Place::new(&origin.file, number))
+        Some(Place::in_origin(origin, Some(number)))
     }
 
     /// The place that sets the least number of a workload's pods.
@@ -206,7 +218,10 @@ fn belongs(action: &Action, origin: &Origin) -> String {
         (Tool::Kustomize, Action::Budget { .. }) => format!("save it as a file, and add that to `resources` in {file}"),
         (Tool::Kustomize, _) => format!("add it to `patches` in {file}"),
         (Tool::Helm, Action::Budget { .. }) => {
-            format!("if the chart has a budget, enable it in {file}; else add this template")
+            format!("if {} has a budget, enable it in {file}; else add this template", name_chart(origin))
+        }
+        (Tool::Helm, Action::Delete(_)) if origin.is_packed => {
+            format!("set the values in {file} that turn it off in {}", name_chart(origin))
         }
         (Tool::Helm, Action::Delete(_)) => format!("set the values in {file} that turn off {}", manifest.file),
         (Tool::Helm, Action::Edit { fields, .. }) => describe_edit_of_chart(fields, origin),
@@ -216,15 +231,31 @@ fn belongs(action: &Action, origin: &Origin) -> String {
     }
 }
 
+fn name_chart(origin: &Origin) -> String {
+    origin.dependency.as_ref().map_or_else(|| "the chart".to_owned(), |name| format!("the dependency {name}"))
+}
+
 /// Names the keys of the chart's values where its template shows them.
 fn describe_edit_of_chart(fields: &Value, origin: &Origin) -> String {
-    let template = shown(&origin.file);
-    let usage = find_usage(text_of(&origin.file).as_deref().unwrap_or(""), fields);
+    let values = shown(&origin.remedy_file);
     let quote = |names: &[String]| Vec::from_iter(names.iter().map(|name| format!("`{name}`"))).join(", ");
+    if origin.is_packed {
+        let fields = quote(&find_usage("", fields).other_fields);
+        return format!("if {} has a value for {fields}, set it in {values}", name_chart(origin));
+    }
+
+    let template = shown(&origin.file);
+    let mut usage = find_usage(text_of(&origin.file).as_deref().unwrap_or(""), fields);
+    if let Some(dependency) = &origin.dependency {
+        // All charts of a release share the values below `global`.
+        for key in usage.keys.iter_mut().filter(|key| !key.starts_with("global.")) {
+            *key = format!("{dependency}.{key}");
+        }
+    }
 
     let mut steps = Vec::new();
     if !usage.keys.is_empty() {
-        steps.push(format!("set {} in {}", quote(&usage.keys), shown(&origin.remedy_file)));
+        steps.push(format!("set {} in {values}", quote(&usage.keys)));
     }
     if !usage.other_fields.is_empty() {
         steps.push(format!("let {template} render {}", quote(&usage.other_fields)));

@@ -18,7 +18,8 @@ use super::options::Options;
 use super::pinning::Pins;
 use super::random_names::rename_jobs;
 use super::release::HelmRun;
-use super::rendered::{Object, Rendered, Tool, or};
+use super::rendered::{Object, Rendered, Tool, non_empty, or};
+use super::subcharts::{find_declaration, list_dependencies};
 use super::tree::{Bundle, Tree, digest, digest_call, has_extension, join};
 use super::withheld::{quote_path, withhold_message};
 use crate::files::Role;
@@ -217,12 +218,21 @@ impl HelmCall {
 
             for (_, value) in documents {
                 printing.insert(Path::new(template));
-                let (file, line) = if tree.files.has_file(&join(path, template)) {
-                    (own(template), line_of_kind(chart, template, text(&value, "/kind")).unwrap_or(1))
+                let dependencies = list_dependencies(template);
+                let is_packed = !tree.files.has_file(&join(path, template));
+                let (file, line) = if is_packed {
+                    let declared = dependencies.first().and_then(|name| find_declaration(chart, name));
+                    let line = if is_folder { declared.unwrap_or(1) } else { 1 };
+                    self.installed_at.clone().unwrap_or_else(|| (own(CHART), line))
                 } else {
-                    self.installed_at.clone().unwrap_or_else(|| (own(CHART), 1))
+                    (own(template), line_of_kind(chart, template, text(&value, "/kind")).unwrap_or(1))
                 };
+                let known = rendered.objects.len();
                 rendered.add(value, file, line);
+                for object in &mut rendered.objects[known..] {
+                    object.origin.dependency = non_empty(&dependencies.join("."));
+                    object.origin.is_packed = is_packed;
+                }
             }
         }
 

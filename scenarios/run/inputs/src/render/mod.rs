@@ -4,6 +4,7 @@
 //!
 //! * `tree` – the files that may be read; `discovery`, with `plain` – what is deployed on its own.
 //! * `kustomize`, with `layers`; `helm`, with `charts`, `pinning` and `random_names` – the two tools, which get copies.
+//! * `subcharts` – the dependency of a chart that has rendered an object.
 //! * `command` – any other tool, which the user names; `remote` – what `wavetank fetch` has to download.
 //! * `delivery`, with `flux`, `variables`, `argo` and `application_set` – replaces their objects by what they deploy.
 //! * `environments` – which units share a cluster, before and after a change; `base` – the files before it.
@@ -51,6 +52,7 @@ mod remote;
 mod rendered;
 mod shared_objects;
 pub mod sources;
+mod subcharts;
 mod tree;
 mod variables;
 mod withheld;

@@ -79,6 +79,12 @@ pub struct Origin {
     pub delivery: Option<Delivery>,
     /// Where a remedy belongs: the manifest, the outermost kustomization, or the last file with values.
     pub remedy_file: PathBuf,
+    /// The dependency of a chart that has the template, as the key of its values: `db`, or `db.metrics` if nested.
+    #[doc(hidden)]
+    pub dependency: Option<String>,
+    /// Whether the template is no file of the chart's folder, so that `file` is only what installs it.
+    #[doc(hidden)]
+    pub is_packed: bool,
     /// The name by which a patch in that kustomization selects the object: the name before the kustomization adds its
     /// prefix. Likewise, `patch_namespace` is the namespace before the kustomization sets its own.
     pub patch_name: String,
@@ -281,6 +287,8 @@ impl Object {
         }
         let origin = Origin {
             remedy_file: file.clone(),
+            dependency: None,
+            is_packed: false,
             file,
             line,
             tool: Tool::Plain,
