@@ -25,7 +25,7 @@ pub fn expect_one_screen(text: &str) {
     for (place, line) in lines.iter().enumerate() {
         assert!(line.chars().count() <= 100 || line.trim_start().starts_with("kubectl "), "{line}\n{text}");
         // Two findings may be alike for the same workloads.
-        let may_repeat = line.len() < 60 || line.contains("likewise");
+        let may_repeat = line.trim().len() < 60 || line.contains("likewise") || line.ends_with(" more");
         assert!(may_repeat || !lines[..place].contains(line), "twice: {line}\n{text}");
     }
 }
@@ -100,8 +100,8 @@ fn save_crowded_cluster(folder: &Folder, manifests: &str) {
 #[test]
 fn a_full_screen_counts_the_rows_of_the_details_and_keeps_the_missing_budgets() {
     let name = |number| format!("a-service-with-a-name-that-is-nearly-as-long-as-one-may-be-{number}");
-    let mounts = json!([{"name": "data", "mountPath": "/prometheus"}]);
-    let container = json!({"name": "prometheus", "image": "shop/all:1", "volumeMounts": mounts});
+    let mounts = json!([{"name": "data", "mountPath": "/var/lib/clickhouse"}]);
+    let container = json!({"name": "clickhouse", "image": "shop/all:1", "volumeMounts": mounts});
     let store = json!({"volumes": [{"name": "data", "emptyDir": {}}], "containers": [container]});
     let mut all = write_workload("StatefulSet", "metrics", 1, &store);
     all.extend((1..=7).map(|number| write_workload("Deployment", &name(number), 1 + number / 5, &json!({}))));
@@ -114,6 +114,58 @@ fn a_full_screen_counts_the_rows_of_the_details_and_keeps_the_missing_budgets() 
     let details = folder.read("out/check/check.txt");
     let table = details.split("\n\n").find(|part| part.starts_with("What users would notice")).unwrap();
     assert!(screen.contains(&format!(" of {}; --details lists all):\nREQUESTS", table.lines().count() - 2)), "{table}");
+}
+
+#[test]
+fn each_cause_of_an_outage_has_a_line_before_the_table_repeats_one() {
+    let start_slowly = |image: &str, seconds: u32| {
+        let probe = json!({"tcpSocket": {"port": 80}, "initialDelaySeconds": seconds});
+        json!({"containers": [{"name": "main", "image": image, "readinessProbe": probe}]})
+    };
+    let name = |number| format!("a-part-of-a-large-application-{number}");
+    let mut lone = start_slowly("shop/part:1", 90);
+    // This adds a remark, which fills the screen.
+    lone["volumes"] = json!([{"name": "scratch", "emptyDir": {}}]);
+    let mut all = String::from_iter((1..=5).map(|number| write_workload("Deployment", &name(number), 1, &lone)));
+    all.push_str(&write_workload("StatefulSet", &name(6), 1, &start_slowly("postgres:17", 90)));
+    all.push_str(&write_workload("StatefulSet", "members", 3, &start_slowly("shop/etcd:3.5", 240)));
+    let folder = Folder::outside_of_repositories();
+    folder.write("all.yaml", &all);
+
+    let screen = folder.run("check all.yaml").ends(0).says("[quorum-lost]").stdout;
+    expect_one_screen(&screen);
+    insta::assert_snapshot!(screen);
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn with_real_helm_a_remedy_names_the_dependency_that_has_the_workload() {
+    let folder = Folder::outside_of_repositories();
+    let template = "apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: {{ .Values.count }}
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec: {containers: [{name: main, image: nginx}]}
+";
+    let about = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
+    for chart in ["front", "unpacked/charts/front"] {
+        folder.write(&format!("{chart}/Chart.yaml"), &about.replace("shop", "front"));
+        folder.write(&format!("{chart}/values.yaml"), "count: 1\n");
+        folder.write(&format!("{chart}/templates/web.yaml"), template);
+    }
+    let dependency = "dependencies:\n- name: front\n  version: 1.0.0\n  repository: file://../front\n  alias: site\n";
+    folder.write("outside/Chart.yaml", &format!("{about}{dependency}"));
+    folder.write("unpacked/Chart.yaml", about);
+
+    let check = |chart: &str| folder.run(&format!("check {chart} --allow-run helm --only drain --details")).ends(0);
+    check("outside")
+        .says("outside/Chart.yaml:8 (dependency site): ")
+        .says("if the dependency site has a value for `replicas`, set it in outside/values.yaml");
+    check("unpacked").says("set `front.count` in unpacked/values.yaml");
 }
 
 #[test]

@@ -162,14 +162,15 @@ fn add_crowded(
     }))
 }
 
-/// Keeps only the crowded results that the change has made worse. Most workloads go down when their pods are crowded
-/// together, so the other results would only be noise in the report.
+/// Keeps only the crowded results that the change has made worse, and those of the base that it prevents. Most
+/// workloads go down when their pods are crowded together, so the other results would only be noise in the report.
 fn keep_crowded_differences(comparison: &Comparison, [before, after]: [&mut Survey; 2]) {
     let mut differing = BTreeSet::new();
-    for one in comparison.worse.iter().chain(&comparison.accepted) {
-        differing.extend(one.crowded_kinds.iter().map(|kind| (&one.who, *kind)));
-    }
-    for survey in [before, after] {
+    let harms = Vec::from_iter(comparison.worse.iter().chain(&comparison.accepted));
+    for (survey, differences) in [(after, harms), (before, Vec::from_iter(&comparison.better))] {
+        for one in differences {
+            differing.extend(one.crowded_kinds.iter().map(|kind| (&one.finding.worst.who, *kind)));
+        }
         for tried in &mut survey.crowded {
             let kind = tried.failure.kind;
             tried.keep_workloads(|who| differing.contains(&(who, kind)));

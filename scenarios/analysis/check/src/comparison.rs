@@ -53,9 +53,6 @@ pub struct Comparison {
     /// Workloads that lacked ready pods before the change, and have all their pods ready after it.
     #[serde(skip)]
     pub(crate) repaired: BTreeSet<Subject>,
-    /// Whether a warning says that a workload stays down for longer.
-    #[serde(skip)]
-    pub(crate) prolongs_outage: bool,
     /// New findings that replace a greater harm.
     pub traded: Vec<Trade>,
     /// New findings that depend on the seed, and could appear on either side.
@@ -147,10 +144,6 @@ impl Comparison {
         self.repaired = after.workloads.iter().filter(is_repaired).cloned().collect();
         self.add_harms(&mut old, &mut new, &old_names, counts_added)?;
         self.add_improvements(&mut old, &mut new, &new_names)?;
-
-        let warnings = after.describe_longer_outages(before);
-        self.prolongs_outage = !warnings.is_empty();
-        self.verdict.warnings.extend(warnings);
 
         for list in [&mut self.worse, &mut self.better, &mut self.added, &mut self.accepted, &mut self.by_chance] {
             list.shared_sort_by(|a, b| a.finding.worst.by_harm(&b.finding.worst));

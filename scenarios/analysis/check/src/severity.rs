@@ -43,7 +43,7 @@ pub(crate) fn repeats(other: &Finding, finding: &Finding) -> bool {
 }
 
 /// Whether the pods of a lost node were replaced on other nodes.
-pub(crate) fn fails_over(finding: &Finding) -> bool {
+fn fails_over(finding: &Finding) -> bool {
     let is_left = |it: &Reason| matches!(it, Reason::NotReplaced | Reason::NoController | Reason::UnknownController);
     !finding.lacks_node() && !stays_on_lost_node(finding) && !has_reason(finding, is_left)
 }
@@ -54,16 +54,8 @@ fn cannot_move(finding: &Finding) -> bool {
     is_down_without_node(finding) && (finds_no_node && !is_held_by_disk(finding) || stays_on_lost_node(finding))
 }
 
-pub(crate) fn is_held_by_disk(finding: &Finding) -> bool {
+fn is_held_by_disk(finding: &Finding) -> bool {
     is_down_without_node(finding) && has_reason(finding, |reason| matches!(reason, Reason::Volume { .. }))
-}
-
-/// The toleration for which a workload was down before it moved. [s]
-pub(crate) fn find_wait_for_failover(finding: &Finding) -> Option<i64> {
-    finding.reasons.iter().find_map(|reason| match reason {
-        Reason::Toleration { seconds } if is_down_without_node(finding) && fails_over(finding) => *seconds,
-        _ => None,
-    })
 }
 
 fn stays_on_lost_node(finding: &Finding) -> bool {

@@ -12,7 +12,7 @@ use what_if::cluster::Fork;
 
 use crate::groups::list_shared_budgets;
 use crate::plan::Kind;
-use crate::severity::{Severity, fails_over, find_wait_for_failover, holds_up, is_held_by_disk, repeats};
+use crate::severity::{Severity, holds_up, repeats};
 use crate::survey::{Survey, Tried};
 
 /// The cluster before or after a change.
@@ -127,32 +127,6 @@ impl<'a> Side<'a> {
     /// The workloads that are under one budget with `who`, including `who`. Empty if it shares no budget.
     pub fn list_sharing_budget(&self, who: &Subject) -> BTreeSet<&Subject> {
         self.shared_budgets.iter().filter(|members| members.contains(who)).flatten().collect()
-    }
-
-    /// The warnings about workloads that leave a lost node later than `before`, or not at all. A team that adds a disk
-    /// or sets a time has chosen that price, so these are no findings.
-    pub fn describe_longer_outages(&self, before: &Side<'_>) -> BTreeSet<String> {
-        let mut warnings = BTreeSet::new();
-        for found in self.list_serious() {
-            let finding = found.finding();
-            let who = &finding.who;
-            let earlier = Vec::from_iter(before.list_own(who, found.experiment()).iter().map(|one| one.finding()));
-            if earlier.is_empty() || !earlier.iter().all(|one| fails_over(one)) {
-                continue;
-            }
-            if is_held_by_disk(finding) {
-                warnings.insert(format!(
-                    "{who} no longer fails over: because of its disk, it stays down until a lost zone or node is back"
-                ));
-            } else if let Some(new) = find_wait_for_failover(finding)
-                && let Some(old) = earlier.into_iter().filter_map(find_wait_for_failover).max()
-                && new > old
-            {
-                warnings
-                    .insert(format!("{who} is down for longer: it tolerates a lost node for {new}s instead of {old}s"));
-            }
-        }
-        warnings
     }
 
     pub fn has_pods(&self, who: &Subject) -> bool {

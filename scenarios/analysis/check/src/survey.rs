@@ -31,7 +31,7 @@ pub struct Survey {
     #[serde(serialize_with = "serialize_trials")]
     pub trials: Vec<Tried>,
     /// With a change: the failures in the least favourable placement, only for the workloads that the change makes
-    /// worse there.
+    /// worse there. The base also has those that it makes better.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) crowded: Vec<Tried>,
     /// In a survey of the least favourable placement: the workloads whose pods did not start on their new nodes.

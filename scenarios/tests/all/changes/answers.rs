@@ -12,7 +12,7 @@ use crate::folder::Folder;
 
 const GATE: &str = "check --base main --not-judged warn --only drain";
 /// The comment on an ordinary commit, with its empty lines.
-const MAX_LINES: usize = 12;
+const MAX_LINES: usize = 14;
 
 fn check_group(group: &str) {
     let table = api::yaml_document(include_str!("answers.yaml")).unwrap();

@@ -37,6 +37,11 @@ fn a_change_passes_if_the_base_shows_the_same() {
 }
 
 #[test]
+fn a_change_that_passes_shows_the_cells_that_it_alters() {
+    check_group("cells", 0);
+}
+
+#[test]
 fn a_smaller_harm_in_place_of_a_greater_one_passes_and_both_are_named() {
     check_group("traded", 0);
 }

@@ -139,6 +139,21 @@ harmless:
     before: {web/spec/replicas: 1, web/spec/template/spec/containers/0/envFrom: [{configMapRef: {name: absent}}]}
     after: {web/spec/template/spec/containers/0/envFrom: null}
 
+cells:
+  - name: a probe for a single replica, which stays down when its node is lost
+    before: {web/spec/replicas: 1, web/spec/template/spec/containers/0/readinessProbe: null}
+    after: {web/spec/template/spec/containers/0/readinessProbe: {tcpSocket: {port: 80}, periodSeconds: 5}}
+    options: --only node,drain
+  - name: a shorter toleration
+    before: {web/spec/replicas: 1}
+    after:
+      web/spec/template/spec/tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 60}]
+    options: --only node,drain
+  - name: a single replica that gets ready later
+    before: {web/spec/replicas: 1}
+    after: {web/spec/template/spec/containers/0/readinessProbe/initialDelaySeconds: 120}
+    options: --only node,drain
+
 traded:
   - {name: Recreate for a rollout that hung on its disk, before: *disk, after: *recreate}
   - {name: the same without its StorageClass, before: {<<: *disk, class: null}, after: *recreate}

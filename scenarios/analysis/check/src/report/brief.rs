@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use verdict::text::{describe_assumed_waits, describe_drain_flag, describe_missing_volumes, describe_reason, what};
-use verdict::{Effect, Reason, Subject};
+use verdict::text::{describe_assumed_waits, describe_drain_flag, describe_missing_volumes, what};
+use verdict::{Effect, Subject};
 
 use super::blocks::Item;
+use super::harm::explain_outage;
 use super::headline::find_leading_entry;
 use super::items::{about_remedies, explain_level};
 use super::words;
@@ -83,10 +84,7 @@ fn describe_example(check: &Check, entry: &Entry) -> String {
     }
 
     // The question says what has taken the pods away, and the title what the workload lacks.
-    let mut rest = finding.clone();
-    rest.reasons.retain(|reason| !matches!(reason, Reason::SingleReplica | Reason::NoBudget | Reason::NoSpread));
-    let reason = rest.deciding_reason().filter(|reason| !reason.is_trigger());
-    let why = reason.map(|reason| format!(": {}", describe_reason(finding, reason, Reason::brief)));
+    let why = explain_outage(finding).map(|reason| format!(": {reason}"));
     format!("{place}in `{question}`, {} goes down{}", entry.who, String::from_iter(why))
 }
 

@@ -6,6 +6,7 @@ use verdict::Level;
 use verdict::text::names;
 
 use super::blocks::{Block, Content, Medium, Section, Urgency};
+use super::sides::Sides;
 use super::{brief, broken, caveats, gaps, headline, items, overview, screen, tables, words};
 use crate::check::Check;
 use crate::entries::{Entry, Status};
@@ -66,9 +67,11 @@ fn compose_screen(review: &Review) -> Vec<Block> {
         if let (table, rows @ 1..) = tables::tabulate_main_harm(check) {
             sections.push(Section::new(HARM, Answer, rows.min(ROWS), Table(table)));
         }
-        let causes = Section::new("Causes and remedies", Answer, ROWS, Items(brief::list_causes(check)));
+        let causes = brief::list_causes(check);
+        let outages = causes.iter().rposition(|item| item.level == Level::Outage.name()).map_or(0, |last| last + 1);
+        let causes = Section::new("Causes and remedies", Answer, ROWS.max(outages), Items(causes));
         let all = BTreeSet::from_iter(check.judged(Status::Open).map(|entry| entry.name));
-        sections.push(Section { in_details: all.len(), ..causes });
+        sections.push(Section { least: outages, in_details: all.len(), ..causes });
         sections.push(Section::new("Also", Answer, ROWS, Lines(brief::list_remarks(check))));
     }
     sections.extend(list_differences(check, true));
@@ -183,7 +186,7 @@ fn list_first_lines(review: &Review, check: &Check, is_brief: bool) -> Vec<Strin
     lines
 }
 
-/// What a change makes worse, adds and improves.
+/// What a change makes worse, adds, prolongs and improves.
 fn list_differences(check: &Check, is_brief: bool) -> Vec<Section> {
     let Some(change) = &check.change else { return Vec::new() };
     let mut sections = Vec::new();
@@ -202,8 +205,15 @@ fn list_differences(check: &Check, is_brief: bool) -> Vec<Section> {
     }
     let trades = change.traded.iter().map(items::describe_trade).collect();
     add("A smaller harm in place of a greater one", Urgency::Answer, ITEMS, Content::Items(trades));
+    let sides = Sides::compare(check, change);
+    add(
+        "A longer recovery, which does not fail this check",
+        Urgency::Answer,
+        ITEMS,
+        Content::Items(sides.list_delays()),
+    );
     let urgency = if is_brief { Urgency::Answer } else { Urgency::Caveat };
-    add("Better", urgency, ITEMS, Content::Items(items::list_improvements(change)));
+    add("Better", urgency, ITEMS, Content::Items(sides.list_improvements()));
     sections
 }
 

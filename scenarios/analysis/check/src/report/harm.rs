@@ -4,13 +4,15 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
 use verdict::outcome::range::Range;
-use verdict::text::what;
-use verdict::{Breakage, Certainty, Effect, Exposure, Finding, FindingName, Level, Subject};
+use verdict::text::{describe_reason, what};
+use verdict::{Breakage, Certainty, Effect, Exposure, Finding, FindingName, Level, Reason, Subject};
 
 use super::blocks::{Cell, Shade};
 use crate::entries::Entry;
 use crate::plan::Kind;
 use crate::survey::Survey;
+
+pub(super) const FINE: &str = "fine";
 
 /// How each object fares in each kind of failure.
 pub(super) struct Worst<'a> {
@@ -52,8 +54,11 @@ impl<'a> Worst<'a> {
 
     pub fn to_cell(&self, who: &Subject, kind: Kind) -> Cell {
         if let Some(finding) = self.find(who, kind) {
+            if finding.accepted.is_some() {
+                return Cell::shaded("accepted", Shade::Fine);
+            }
             let mut cell = to_cell(finding);
-            let has_duration = finding.accepted.is_none() && !finding.until_end && !finding.until_nodes_return;
+            let has_duration = !finding.until_end && !finding.until_nodes_return;
             if finding.effect == Effect::Down && has_duration && self.waiting.contains(&(who, kind)) {
                 cell.text += " or more";
             }
@@ -66,7 +71,7 @@ impl<'a> Worst<'a> {
             return Cell::shaded("not tried", Shade::Unknown);
         }
         // These trials look only for an outage.
-        let word = if matches!(kind, Kind::MassDrain | Kind::Crowding) { "stays up" } else { "fine" };
+        let word = if matches!(kind, Kind::MassDrain | Kind::Crowding) { "stays up" } else { FINE };
         Cell::shaded(word, Shade::Fine)
     }
 
@@ -104,9 +109,8 @@ fn is_worse(finding: &Finding, other: &Finding) -> bool {
 }
 
 /// `down 5m2s`, `25 % fail for 52s`, `blocked`
-fn to_cell(finding: &Finding) -> Cell {
+pub(super) fn to_cell(finding: &Finding) -> Cell {
     let (percent, seconds) = match finding.effect {
-        _ if finding.accepted.is_some() => return Cell::shaded("accepted", Shade::Fine),
         Effect::DataLost { may_have_copy: false, .. } => return Cell::shaded("data lost", Shade::Longer),
         Effect::DataLost { .. } => return Cell::shaded("data at risk", Shade::Blocked),
         Effect::NeedsSpareNode { nodes } => return Cell::shaded(&format!("needs {nodes} nodes"), Shade::Blocked),
@@ -123,10 +127,10 @@ fn to_cell(finding: &Finding) -> Cell {
         ..300.0 => Shade::UnderFiveMinutes,
         _ => Shade::Longer,
     };
-    let down = finding.requests.as_ref().map_or(0.0, |requests| requests.down_of_all_causes);
+    if let Some(down) = find_time_down(finding) {
+        return Cell::shaded(&format!("down {}", describe_duration(down)), shade);
+    }
     let text = match (percent, finding.until_end) {
-        // An average would hide that no request is answered for most of the time.
-        (..100, false) if down > seconds / 2.0 => format!("down {}", describe_duration(down)),
         (100, true) => "down for good".to_owned(),
         (100, false) if finding.times > 1 => format!("down {} in all", describe_duration(seconds)),
         (100, false) => format!("down {}", describe_duration(seconds)),
@@ -140,6 +144,19 @@ fn to_cell(finding: &Finding) -> Cell {
     Cell::shaded(&text, shade)
 }
 
+/// The percentage of the requests and the seconds that the cell of a finding shows, if it is about lost requests.
+pub(super) fn measure_cell(finding: &Finding) -> Option<(u8, f64)> {
+    let has_time = matches!(finding.effect, Effect::Down | Effect::Unreachable { .. } | Effect::LosesRequests { .. });
+    has_time.then(|| find_time_down(finding).map_or(measure_loss(finding), |seconds| (100, seconds)))
+}
+
+/// The time in which no request is answered, if that is most of a partial loss. An average would hide it. [s]
+fn find_time_down(finding: &Finding) -> Option<f64> {
+    let (percent, seconds) = measure_loss(finding);
+    let down = finding.requests.as_ref()?.down_of_all_causes;
+    (percent < 100 && !finding.until_end && down > seconds / 2.0).then_some(down)
+}
+
 /// The percentage of the requests that fail in the run of a finding, for whichever cause, and the seconds of that.
 fn measure_loss(finding: &Finding) -> (u8, f64) {
     match &finding.requests {
@@ -150,6 +167,14 @@ fn measure_loss(finding: &Finding) -> (u8, f64) {
 
 fn describe_duration(seconds: f64) -> String {
     Range(seconds, seconds).duration()
+}
+
+/// Why an outage lasts as long as it does. This leaves out what has taken the pods away, and what the workload lacks.
+pub(super) fn explain_outage(finding: &Finding) -> Option<String> {
+    let mut rest = finding.clone();
+    rest.reasons.retain(|reason| !matches!(reason, Reason::SingleReplica | Reason::NoBudget | Reason::NoSpread));
+    let reason = rest.deciding_reason().filter(|reason| !reason.is_trigger())?;
+    Some(describe_reason(finding, reason, Reason::brief))
 }
 
 /// What clients know an object by: its hosts, or else its Services, or else its own name.

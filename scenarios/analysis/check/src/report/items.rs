@@ -1,9 +1,8 @@
-//! A finding, a cause or an improvement as an item of a report.
+//! A finding, a cause or a trade as an item of a report.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use simulation::number::counted;
-use verdict::Level;
 use verdict::seeds::Recurring;
 use verdict::text::{ONLY_WORST_CASE, names, what};
 
@@ -12,7 +11,7 @@ use super::harm::{Worst, describe_lost_requests};
 use super::{tables, words};
 use crate::causes::Cause;
 use crate::check::Check;
-use crate::comparison::{Comparison, Difference, Trade};
+use crate::comparison::Trade;
 use crate::entries::{Entry, Status, what_and_why};
 use crate::plan::Kind;
 
@@ -50,6 +49,7 @@ pub(super) fn list_findings(check: &Check, status: Status, maximum: usize) -> Ve
             lines.push(format!("and {} of this edit", counted(others.len() - maximum, "more finding")));
         }
         let level = others.iter().map(|other| other.level).fold(entry.level, Option::max);
+        let level = level.expect("a judged entry has a level").name();
 
         let kinds = words::nouns(&entry.kinds);
         let title = match difference {
@@ -57,9 +57,10 @@ pub(super) fn list_findings(check: &Check, status: Status, maximum: usize) -> Ve
             Some(one) if one.is_new => format!("{}, new: {kinds}", entry.who),
             Some(_) => format!("{}, worse in: {kinds}", entry.who),
         };
-        let table = difference.and_then(|one| tables::compare_sides(entry, &worst, one.is_new));
+        let find_cells = |kind| worst.each_ref().map(|side| side.to_cell(&entry.who, kind));
+        let table = difference.and_then(|one| tables::compare_sides(&entry.kinds, one.is_new, find_cells));
         let pictures = Vec::from_iter([&entry].into_iter().chain(others).find_map(|one| one.picture.clone()));
-        Item { level: level_name(level), title, lines, table, fixes: entry.remedy.clone(), pictures }
+        Item { level, title, lines, table, fixes: entry.remedy.clone(), pictures }
     };
     check.judged(status).filter(|entry| entry.same_cause_as.is_none()).map(describe).collect()
 }
@@ -88,13 +89,6 @@ pub(super) fn list_weak_points(check: &Check) -> Vec<String> {
     by_workload.into_values().map(describe).collect()
 }
 
-/// A trade is listed instead of its improvement, because it names the new harm too.
-pub(super) fn list_improvements(change: &Comparison) -> Vec<Item> {
-    let traded = BTreeSet::from_iter(change.traded.iter().map(|one| (&one.who, one.before.worst.name)));
-    let others = change.better.iter().filter(|one| !traded.contains(&(&one.who, one.finding.worst.name)));
-    others.map(describe_improvement).collect()
-}
-
 pub(super) fn describe_trade(one: &Trade) -> Item {
     let describe =
         |(side, found): (&str, &Recurring)| format!("{side}: {} [{}]", what_and_why(found), found.worst.name.as_str());
@@ -102,17 +96,6 @@ pub(super) fn describe_trade(one: &Trade) -> Item {
         level: one.after.worst.level.name(),
         title: format!("{}: {}", one.who, words::nouns(&one.kinds)),
         lines: [("before", &one.before), ("after", &one.after)].map(describe).into(),
-        table: None,
-        fixes: Vec::new(),
-        pictures: Vec::new(),
-    }
-}
-
-fn describe_improvement(one: &Difference) -> Item {
-    Item {
-        level: level_name(one.after),
-        title: format!("{}, was {}: {}", one.who, level_name(one.before), words::nouns(&one.kinds)),
-        lines: vec![format!("before, {}; {}: {}", one.cause, one.question, what(&one.finding))],
         table: None,
         fixes: Vec::new(),
         pictures: Vec::new(),
@@ -199,9 +182,4 @@ pub(super) fn about_remedies(cause: &Cause, maximum: usize) -> Vec<String> {
     }
     lines.push(format!("{}:", parts.concat()));
     lines
-}
-
-/// Any workload lacks pods while they are replaced.
-fn level_name(level: Option<Level>) -> &'static str {
-    level.map_or("fine", Level::name)
 }

@@ -1,9 +1,9 @@
 //! The result of a check for people and for code scanners.
 //!
-//! `content` puts one report together from `headline`, `overview`, `broken`, `items`, `tables`, `gaps` and `caveats`,
-//! which share `words` and `harm`. `blocks` is its model, and says how much of it each medium shows. `brief` has the
-//! shorter causes for a terminal, and `screen` cuts a report to its size. `terminal`, `markdown` and `page` write a
-//! report, and `picture` its main table.
+//! `content` puts one report together from `headline`, `overview`, `broken`, `items`, `sides`, `tables`, `gaps` and
+//! `caveats`, which share `words` and `harm`. `blocks` is its model, and says how much of it each medium shows. `brief`
+//! has the shorter causes for a terminal, and `screen` cuts a report to its size. `terminal`, `markdown` and `page`
+//! write a report, and `picture` its main table.
 
 mod blocks;
 mod brief;
@@ -20,6 +20,7 @@ mod page;
 mod picture;
 mod sarif;
 mod screen;
+mod sides;
 mod tables;
 mod terminal;
 mod words;

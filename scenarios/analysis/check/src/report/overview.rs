@@ -7,6 +7,7 @@ use verdict::text::{names, what};
 use verdict::{Level, NoteKind};
 
 use super::headline::{find_leading_entry, lacks_evidence};
+use super::sides::Sides;
 use super::words::{self, describe_effect, goes_wrong, is_of_failures, tally};
 use crate::check::Check;
 use crate::comparison::Comparison;
@@ -148,7 +149,8 @@ fn describe_safety(check: &Check, change: &Comparison) -> Option<String> {
         || !change.traded.is_empty()
         || !change.accepted.is_empty()
         || !change.verdict.accepted.is_empty()
-        || check.notes.iter().any(|entry| entry.note.kind == NoteKind::Protection);
+        || check.notes.iter().any(|entry| entry.note.kind == NoteKind::Protection)
+        || !Sides::compare(check, change).later.is_empty();
     let has_gap = check.coverage.not_judged.iter().any(|one| one.is_changed) || lacks_evidence(check);
     if has_harm || has_gap || change.is_empty || check.coverage.judged == 0 {
         return None;

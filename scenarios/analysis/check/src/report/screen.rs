@@ -2,7 +2,7 @@
 
 use what_if::screen::LINES;
 
-use super::blocks::{Block, Content, Medium, Section, Urgency};
+use super::blocks::{Block, Content, Item, Medium, Section, Urgency};
 use super::terminal::write_screen;
 
 /// An empty line, and the names of the written files with their folder.
@@ -11,6 +11,8 @@ const CLOSING: usize = 3;
 const MAX_TABLE: usize = 11;
 /// What a table leaves for the lists after it, however long the beginning is. [lines]
 const MIN_LISTS: usize = 13;
+/// What the lists need for one cause with its advice and its remedy, a remark, and an assumption. [lines]
+const USUAL_LISTS: usize = 20;
 
 /// Takes something out of the sections, and returns whether there was anything.
 type Cut = fn(&mut [Section]) -> bool;
@@ -19,7 +21,7 @@ pub(super) fn fit_sections(beginning: Vec<Block>, mut sections: Vec<Section>) ->
     sections.retain(|section| !section.lay_out(Medium::Screen).is_empty());
     leave_out_headline(&beginning, &mut sections);
     let room = (LINES - CLOSING).saturating_sub(write_screen(&beginning).lines().count());
-    let max_table = MAX_TABLE.min(room.saturating_sub(MIN_LISTS));
+    let max_table = find_room_for_table(&sections, room);
     for section in &mut sections {
         section.content.shorten();
         section.first = section.first.min(section.content.count());
@@ -44,6 +46,23 @@ pub(super) fn fit_sections(beginning: Vec<Block>, mut sections: Vec<Section>) ->
     let mut blocks = beginning;
     blocks.extend(sections.iter().flat_map(|section| section.lay_out(Medium::Screen)));
     blocks
+}
+
+/// The further causes of outages get their lines before the table, whose further rows often repeat one cause. Only
+/// their titles are measured, because those do not depend on remedies. [lines]
+fn find_room_for_table(sections: &[Section], room: usize) -> usize {
+    let mut titles = Vec::new();
+    for section in sections {
+        if let Content::Items(items) = &section.content {
+            let further = items[..section.least].iter().skip(1);
+            titles.extend(further.map(|item| Item { lines: Vec::new(), fixes: Vec::new(), ..item.clone() }));
+        }
+    }
+    let reserved = write_screen(&[Block::Content(Content::Items(titles))]).lines().count();
+
+    let usual = MAX_TABLE.min(room.saturating_sub(MIN_LISTS));
+    let spare = room.saturating_sub(usual + USUAL_LISTS);
+    usual.min((usual + spare).saturating_sub(reserved))
 }
 
 /// The headline of a change may be a line of its first finding.
@@ -100,7 +119,8 @@ fn keep_only_titles(sections: &mut [Section], whole: usize) -> bool {
     false
 }
 
-/// Its heading stays, with the number of its entries. Only then does the first finding lose its last lines.
+/// Its heading stays, with the number of its entries. Only then does the first finding lose its last lines, and after
+/// that the causes of outages that no screen could hold.
 fn leave_out_last_answer(sections: &mut [Section]) -> bool {
     let mut lists = sections.iter_mut().filter(|section| !matches!(section.content, Content::Table(_)));
     let Some(leading) = lists.next() else { return false };
@@ -110,5 +130,10 @@ fn leave_out_last_answer(sections: &mut [Section]) -> bool {
     }
     let Content::Items(items) = &mut leading.content else { return false };
     leading.lacks_details = true;
-    items[0].fixes.pop().is_some() || items[0].lines.pop().is_some()
+    if items[0].fixes.pop().is_some() || items[0].lines.pop().is_some() {
+        return true;
+    }
+    let has_several = leading.first > 1;
+    leading.first -= usize::from(has_several);
+    has_several
 }

@@ -148,14 +148,18 @@ fn summarize_remedy(entry: &Entry, has_other_causes: bool) -> String {
     Vec::from_iter(remedy.into_iter().chain(entry.place.as_ref().map(|place| format!("`{place}`")))).join(". ")
 }
 
-/// The finding of an object without the change and with it. `worst` are the findings of these two sides.
-pub(super) fn compare_sides(entry: &Entry, worst: &[Worst<'_>; 2], is_new: bool) -> Option<Table> {
-    let kinds = Vec::from_iter(words::every_kind().filter(|kind| *kind != Kind::Change && entry.kinds.contains(kind)));
-    let to_row = |(name, side): (&str, &Worst<'_>)| {
-        let cells = kinds.iter().map(|kind| side.to_cell(&entry.who, *kind));
+/// The cells of one object without the change and with it. A new object has only the latter.
+pub(super) fn compare_sides(
+    kinds: &BTreeSet<Kind>,
+    is_new: bool,
+    find_cells: impl Fn(Kind) -> [Cell; 2],
+) -> Option<Table> {
+    let kinds = Vec::from_iter(words::every_kind().filter(|kind| *kind != Kind::Change && kinds.contains(kind)));
+    let to_row = |(side, name): (usize, &str)| {
+        let cells = kinds.iter().map(|kind| find_cells(*kind)[side].clone());
         [Cell::from(name.to_owned())].into_iter().chain(cells).collect()
     };
-    let rows = ["Before", "After"].into_iter().zip(worst).skip(usize::from(is_new)).map(to_row).collect();
+    let rows = ["Before", "After"].into_iter().enumerate().skip(usize::from(is_new)).map(to_row).collect();
     (!kinds.is_empty()).then(|| to_table([""].into_iter().chain(kinds.iter().copied().map(name_column)), rows))
 }
 
