@@ -58,6 +58,7 @@ fn only_the_data_folder_of_a_known_store_counts() {
         write_store("only-named", "shop/all:1", 1, &[("/tmp", true)], &json!({"name": "postgres"})),
         write_store("mesh", "shop/mesh:1", 1, &[("/e", true)], &json!({"name": "etcd", "args": ["--data-dir=/e"]})),
         write_store("arbiter", "shop/mongodb:8", 1, &[("/tmp", true)], &json!({"volumeMounts": [scratch]})),
+        write_store("router", "shop/mongo:8", 1, &[("/data/db", true)], &json!({"command": ["/usr/bin/mongos"]})),
         write_store("dashboards", "shop/grafana:12", 1, &[("/var/lib/grafana", true)], &plain),
         write_store("cache", "shop/redis:7", 1, &[("/data", true)], &plain),
         write_store("no-store", "shop/web:1", 1, &[("/data", true)], &plain),
@@ -145,7 +146,7 @@ fn a_store_without_any_volume_is_mentioned_without_a_finding() {
     for command in ["what-if all.yaml upgrade --seed 1", "check all.yaml --only upgrade"] {
         let answer = folder.run(&format!("{command} --no-remedies")).ends(0);
         assert!(!answer.stdout.contains("data-lost"), "{}", answer.stdout);
-        answer.says("no volume keeps the data of deployment/cache, so it is lost with each pod");
+        answer.says("the image of deployment/cache suggests data that no volume keeps, so it would be lost");
     }
 }
 
@@ -164,7 +165,7 @@ fn the_advice_and_the_remark_agree_on_who_has_data() {
     let folder = Folder::outside_of_repositories();
     folder.write("all.yaml", &workloads.concat());
     let said = folder.run("what-if all.yaml upgrade --seed 1 --details").ends(0).unwrap_lines();
-    let remark = "no volume keeps the data of deployment/cache, deployment/named, deployment/own-image, so";
+    let remark = "the image of deployment/cache, deployment/named, deployment/own-image suggests data";
     assert!(said.contains(remark), "{said}");
     assert!(said.contains("holds data") && !said.contains("deployment/proxy: holds data"), "{said}");
 }

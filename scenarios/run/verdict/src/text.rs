@@ -465,11 +465,13 @@ pub fn describe_drain_flag<'a>(workloads: impl IntoIterator<Item = &'a Subject>)
     (!workloads.is_empty()).then(|| format!("a real drain needs `--delete-emptydir-data` for the pods of {workloads}"))
 }
 
-/// The warning about data stores that write into their container's file system. `None` if there are none.
+/// The warning about data stores that write into their container's file system. `None` if there are none. It names its
+/// evidence, because an image such as `zabbix-server-mysql` is named after a database that it only uses.
 #[doc(hidden)]
 pub fn describe_missing_volumes<'a>(stores: impl IntoIterator<Item = &'a Subject>) -> Option<String> {
     let stores = names(stores);
-    (!stores.is_empty()).then(|| format!("no volume keeps the data of {stores}, so it is lost with each pod"))
+    let remark = format!("the image of {stores} suggests data that no volume keeps, so it would be lost with each pod");
+    (!stores.is_empty()).then_some(remark)
 }
 
 /// A reason in wavetank's own short words, without the cluster's message where possible.

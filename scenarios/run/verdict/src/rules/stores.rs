@@ -37,6 +37,8 @@ struct Store {
     #[serde(default)]
     settings: Vec<String>,
     #[serde(default)]
+    stateless_commands: Vec<String>,
+    #[serde(default)]
     is_cache: bool,
 }
 
@@ -53,6 +55,9 @@ pub fn locate_data(pod: &PodSpec) -> Option<DataPlace<'_>> {
         // A mirror may name an image only by its digest, so the name of the container counts with the usual folders.
         let of_name = || find_store(&container.name).filter(|store| read_folder(container, store).is_none());
         let Some(store) = of_image.or_else(of_name) else { continue };
+        if list_words(container).any(|word| store.stateless_commands.iter().any(|it| Path::new(word).ends_with(it))) {
+            continue;
+        }
 
         // A sidecar often has the image of a store only for its client. A volume at the folder shows that it has data.
         let place = locate_in_container(pod, container, store);
@@ -145,10 +150,14 @@ fn read_setting<'a>(container: &'a Container, setting: &str) -> Option<&'a str> 
     if let Some(variable) = container.env.iter().flatten().rfind(|variable| variable.name == setting) {
         return Some(variable.value.as_deref().unwrap_or(""));
     }
-    let arguments = container.command.iter().chain(&container.args).flatten();
-    let mut words = arguments.flat_map(|text| text.split_whitespace()).flat_map(|word| word.splitn(2, '='));
+    let mut words = list_words(container).flat_map(|word| word.splitn(2, '='));
     words.find(|word| *word == setting)?;
     words.next().map(|value| value.trim_matches(['"', '\'', ';']))
+}
+
+/// Those of the command and its arguments, which may be a script for a shell.
+fn list_words(container: &Container) -> impl Iterator<Item = &str> {
+    container.command.iter().chain(&container.args).flatten().flat_map(|text| text.split_whitespace())
 }
 
 /// The innermost mount that contains a folder.

@@ -2,7 +2,8 @@
 #
 # `programs` are the last words of an image's name. `folders` are where the makers' and Bitnami's images keep the data.
 # `settings` are the variables and flags that name another folder. A program gets `folders` only if they always have the
-# only copy of its data, because wavetank says that this data is lost.
+# only copy of its data, because wavetank says that this data is lost. `stateless_commands` are other programs in the
+# same image that have no data.
 
 - programs: [postgres, postgresql, postgis, pgvector, timescaledb, spilo]
   folders: [/var/lib/postgresql/data, /var/lib/postgresql/18/docker, /bitnami/postgresql, /home/postgres/pgdata]
@@ -12,7 +13,10 @@
   settings: [--datadir]
 - {programs: [mssql], folders: [/var/opt/mssql/data], settings: [MSSQL_DATA_DIR]}
 - {programs: [cockroach, cockroachdb], folders: [/cockroach/cockroach-data]}
-- {programs: [mongo, mongodb, mongodb-community], folders: [/data/db, /bitnami/mongodb], settings: [--dbpath]}
+- programs: [mongo, mongodb, mongodb-community]
+  folders: [/data/db, /bitnami/mongodb]
+  settings: [--dbpath]
+  stateless_commands: [mongos]
 - {programs: [couchdb], folders: [/opt/couchdb/data]}
 - {programs: [couchbase], folders: [/opt/couchbase/var]}
 - {programs: [cassandra, scylla], folders: [/var/lib/cassandra, /bitnami/cassandra, /var/lib/scylla]}
