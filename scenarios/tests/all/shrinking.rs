@@ -66,24 +66,24 @@ fn generate_cluster(number: u64, nodes: usize) -> Vec<Value> {
     let replicas = [9, 7, 3, 8, 5][number as usize % 5];
     let zones = &["a", "b", "c"][..=number as usize % 3];
 
-    let mut objects = vec![make_deployment("web", replicas, cpu)];
+    let mut objects = vec![make_deployment("web", replicas, cpu), make_deployment("cart", 1, cpu)];
     if number.is_multiple_of(2) {
         objects.push(make_budget("web", replicas / 2));
-    }
-    // After the loss of a zone, chance would decide which of two workloads gets the last room.
-    if zones.len() == 1 {
-        objects.push(make_deployment("cart", 1, cpu));
     }
     [objects, make_nodes(nodes, zones)].concat()
 }
 
 /// What `check` finds blocked or down in a cluster that has had so many nodes from the start; `None` if a pod does not
-/// run.
+/// run. It takes several seeds to see `cart` lose the race for the last room.
 fn list_harms(number: u64, nodes: usize) -> Option<BTreeSet<String>> {
     let folder = set_up(&generate_cluster(number, nodes));
-    let report = folder.run("check all.json --only zone,node,drain,upgrade --seed 1 --no-remedies --json").json();
+    let check = |options: &str| folder.run(&format!("check all.json {options} --no-remedies --json")).json();
+    let mut reports = vec![check("--only node,drain,upgrade --seed 1")];
+    if nodes > 1 && !number.is_multiple_of(3) {
+        reports.push(check("--only zone --seeds 1..12"));
+    }
     let mut harms = BTreeSet::new();
-    for failure in report["failures"].as_array().unwrap() {
+    for failure in reports.iter().flat_map(|report| report["failures"].as_array().unwrap()) {
         if failure["verdict"]["short_before"] != json!([]) {
             return None;
         }
@@ -105,8 +105,10 @@ fn the_search_finds_the_size_that_a_check_of_every_size_finds() {
     for number in 0..5 {
         let of_sizes = Vec::from_iter((1..=NODES).map(|nodes| list_harms(number, nodes)));
         let today = of_sizes[NODES - 1].as_ref().unwrap();
-        let passes = |harms: &Option<BTreeSet<String>>| harms.as_ref().is_some_and(|all| all.is_subset(today));
-        let fewest = of_sizes.iter().position(passes).unwrap() + 1;
+        // An outage for lack of room gets more likely with each node less, so today's is no excuse.
+        let excused = BTreeSet::from_iter(today.iter().filter(|harm| !harm.ends_with("true")).cloned());
+        let passes = |harms: &Option<BTreeSet<String>>| harms.as_ref().is_some_and(|all| all.is_subset(&excused));
+        let fewest = of_sizes.iter().position(passes).map_or(NODES, |place| place + 1);
         assert!(
             of_sizes[fewest - 2].is_some(),
             "in cluster {number}, a failure decides, and not the room for the pods"
@@ -132,6 +134,20 @@ fn a_single_replica_keeps_the_room_to_leave_a_lost_zone() {
     let answer = shrink(&set_up(&[workloads, make_nodes(6, &["a", "b"])].concat()));
     assert_eq!(answer["left_by_zone"], json!({"a": 2, "b": 2}), "{answer:#}");
     assert_eq!(answer["limit"]["harms"][0]["failure"]["kind"], "zone");
+}
+
+#[test]
+fn luck_in_the_race_for_the_last_room_lets_no_size_pass() {
+    let mut objects = generate_cluster(4, 7);
+    let folder = set_up(&objects);
+    let said = folder.run("what-if all.json shrink --seed 1").ends(0).unwrap_lines();
+    assert!(said.contains("from 7 nodes to 6") && said.contains("deployment/cart could be the one"), "{said}");
+
+    // A higher priority decides the race.
+    objects[1]["spec"]["template"]["spec"]["priorityClassName"] = "high".into();
+    objects.push(json!({"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "high"},
+        "value": 1000}));
+    assert_eq!(shrink(&set_up(&objects))["fewest_nodes"], 4);
 }
 
 #[test]
@@ -165,7 +181,7 @@ fn the_answer_has_the_saving_the_limit_and_a_command_that_removes_the_same_nodes
 #[ignore = "slow"]
 fn a_large_pool_takes_few_steps() {
     let answer = shrink(&set_up(&make_shop(32)));
-    assert_eq!(answer["fewest_nodes"], 5);
+    assert_eq!(answer["fewest_nodes"], 6);
     assert!(answer["tried"].as_array().unwrap().len() <= 7, "{:#}", answer["tried"]);
 }
 

@@ -117,7 +117,12 @@ impl<'a> Experiment<'a> {
             self.known = Some(self.try_failures(&self.today.clone(), &[], Depth::All)?);
         }
         let before = self.known.as_ref().expect("today's size was tried");
-        harms.add_of_failures(&make_side(before, &self.today), &make_side(&after, &smaller))?;
+        let today = make_side(before, &self.today);
+        let smaller = make_side(&after, &smaller);
+        harms.add_of_failures(&today, &smaller)?;
+        if harms.ruling_out.is_empty() {
+            harms.add_races(&today, &smaller, pool);
+        }
         Ok(harms)
     }
 

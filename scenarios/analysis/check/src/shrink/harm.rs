@@ -1,14 +1,16 @@
 //! Sorts the findings of a smaller pool by what they mean for its size. [`Side`] decides which of them are new.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use verdict::coverage::Coverage;
 use verdict::seeds::{Recurring, Verdicts};
-use verdict::{Effect, Finding, Level, Verdict};
+use verdict::{Effect, Finding, Level, Subject, Verdict};
 use wavetank_engine::kernel::sort::SharedSort;
 use what_if::error::AnswerError;
 
+use super::pool::Pool;
+use super::rivals::find_rival;
 use crate::plan::Kind;
 use crate::races::{Repeats, may_be_race};
 use crate::severity::repeats;
@@ -31,6 +33,9 @@ pub(super) enum Failure {
 pub(super) struct Harm {
     pub failure: Failure,
     pub finding: Recurring,
+    /// A workload that would be down if it lacked the room in place of the finding's workload.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rival: Option<Subject>,
 }
 
 /// The harms at one size, by what they mean for it.
@@ -53,7 +58,7 @@ impl Harm {
             Kind::Zone => Failure::Zone(asked.zones[0].clone()),
             _ => Failure::Upgrade,
         };
-        Harm { failure, finding: found.recurring.clone() }
+        Harm { failure, finding: found.recurring.clone(), rival: None }
     }
 }
 
@@ -82,7 +87,7 @@ impl Harms {
             } else {
                 continue;
             };
-            list.push(Harm { failure: Failure::Removal, finding: recurring });
+            list.push(Harm { failure: Failure::Removal, finding: recurring, rival: None });
         }
         harms
     }
@@ -117,6 +122,19 @@ impl Harms {
             list.push(Harm::of(found));
         }
         Ok(())
+    }
+
+    /// Rules out a size at which luck decides whether a workload gets room. That today's pool is short too excuses
+    /// nothing, since each node less makes the odds worse.
+    pub fn add_races(&mut self, today: &Side<'_>, smaller: &Side<'_>, pool: &Pool) {
+        let session = smaller.fork.session();
+        let pods = BTreeMap::from_iter(session.followed_pods());
+        for found in smaller.list_serious() {
+            let is_of_other_pool = !pool.workloads.contains(&found.finding().who) && waits_today(found, today);
+            if !is_of_other_pool && let Some(rival) = find_rival(found, smaller, &pods) {
+                self.ruling_out.push(Harm { rival: Some(rival), ..Harm::of(found) });
+            }
+        }
     }
 
     /// Adds those of another seed.

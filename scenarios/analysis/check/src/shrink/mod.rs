@@ -4,13 +4,14 @@
 //! order:
 //!
 //! * `pool` – the nodes, in the order in which they go; `experiment` – tries one size with one seed.
-//! * `harm` – which findings rule a size out; `search` – chooses the sizes.
+//! * `harm` – which findings rule a size out; `rivals` – who races for room; `search` – chooses the sizes.
 //! * `cost` – the saving; `screen` – the answer as text.
 
 mod cost;
 mod experiment;
 mod harm;
 mod pool;
+mod rivals;
 mod screen;
 mod search;
 

@@ -1,13 +1,13 @@
 //! The nodes that `shrink` may remove, and the order in which it removes them.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use simulation::clouds;
 use simulation::session::Session;
 use simulation::session::observer::obstacles::budgets_against;
-use verdict::keeps_data_in_empty_dir;
 use verdict::text::{host, names};
+use verdict::{Subject, keeps_data_in_empty_dir};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::quantity::Quantity;
 use wavetank_engine::objects::{Key, Kind};
@@ -51,6 +51,8 @@ pub(super) struct Pool {
     pub nodes: Vec<Node>,
     /// The selected nodes that are not ready. A drain would wait for their pods in vain.
     pub left_out: Vec<String>,
+    /// Those that have a pod on the nodes, with any seed.
+    pub workloads: BTreeSet<Subject>,
 }
 
 /// What speaks against removing a node, summed over all seeds. The first field weighs most.
@@ -77,8 +79,9 @@ impl Pool {
                 left_out.push(node.name.clone());
             }
         }
+        let mut workloads = BTreeSet::new();
         for fork in forks {
-            add_pods(&fork.session(), &mut burdens);
+            add_pods(&fork.session(), &mut burdens, &mut workloads);
         }
 
         // Of equal nodes the last one goes first, as it is usually the newest.
@@ -86,7 +89,7 @@ impl Pool {
         for node in selection.nodes.iter().rev() {
             nodes.extend(burdens.get(&*node.name).map(|burden| (*burden, node)));
         }
-        Pool { nodes: order_by_zones(nodes), left_out }
+        Pool { nodes: order_by_zones(nodes), left_out, workloads }
     }
 
     pub fn size(&self) -> usize {
@@ -115,7 +118,7 @@ fn is_ready(session: &Session, name: &str) -> bool {
     object.is_some_and(|object| object.as_node().is_some_and(|node| node.ready()))
 }
 
-fn add_pods(session: &Session, burdens: &mut BTreeMap<&str, Burden>) {
+fn add_pods(session: &Session, burdens: &mut BTreeMap<&str, Burden>, workloads: &mut BTreeSet<Subject>) {
     for (who, pod) in session.followed_pods() {
         if !pod.active() || who.is_per_node() {
             continue;
@@ -125,6 +128,7 @@ fn add_pods(session: &Session, burdens: &mut BTreeMap<&str, Burden>) {
         burden.held_pods += usize::from(is_lost_in_drain || budgets_against(session.world(), pod).is_some());
         burden.pods_with_claims += usize::from(!pod.spec.terms.claims.is_empty());
         burden.pods += 1;
+        workloads.insert(who.clone());
     }
 }
 

@@ -79,7 +79,7 @@ impl Shrinking {
             ),
             (Conclusion::NoRoomToday, _) => format!("Do not shrink {pool} ({today}): pods lack room already today."),
             (Conclusion::Keep, _) => format!(
-                "Keep {pool} at {today}: with one node less, a pod would not run or move, or something new would be \
+                "Keep {pool} at {today}: with one node less, a pod would not run or move, or something new could be \
                  blocked or down in a single failure."
             ),
             (_, None) => format!("Not judged: no workload ran, so nothing shows how many nodes {pool} needs."),
@@ -158,6 +158,9 @@ fn add_limit(screen: &mut Screen, limit: &Limit) {
 
     if let Some(reason) = finding.worst.deciding_reason() {
         screen.add_row("", &format!("reason: {reason}"));
+    }
+    if let Some(rival) = &first.rival {
+        screen.add_row("", &format!("assumed: {rival} could be the one that finds no room, and stay down"));
     }
     if screen.has_details {
         screen.add_entries("", others.iter().map(describe_harm).collect());
