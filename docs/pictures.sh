@@ -15,7 +15,7 @@ cp "$out/loop/timeline.svg" docs/01-controller-loop.svg
 "$program" run -q scripts/what-if/hpa-flapping.rhai --format trace,csv --out "$out/hpa" >/dev/null
 "$program" chart --run "$out/hpa" -o docs/hpa-flapping.svg >/dev/null
 
-sed -n '/^...rhai$/,/^...$/p' README.md | sed '1d;$d' >"$out/node.rhai"
+sed -n '/^...rhai$/,/^...$/{p;/^...$/q;}' README.md | sed '1d;$d' >"$out/node.rhai"
 "$program" run -q "$out/node.rhai" --format svg --out "$out/node" >/dev/null
 cp "$out/node/timeline.svg" docs/node.svg
 

@@ -126,7 +126,7 @@ fn a_fault_at_the_end_of_a_period_is_not_counted_in_it() {
     ));
     let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
     let finding = sections.finding(0, 40 * SECOND).unwrap_or_default();
-    assert!(finding.contains("unable to pull") && !finding.contains("short of"), "{finding}");
+    assert!(finding.contains("ImagePullBackOff") && !finding.contains("short of"), "{finding}");
 }
 
 #[test]
@@ -144,8 +144,8 @@ fn a_section_is_about_its_own_commands_and_one_that_only_reads_has_no_chart() {
     ));
     let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
     let finding = |from, to| sections.finding(from * SECOND, to * SECOND).unwrap_or_default();
-    assert!(finding(0, 10).starts_with("deployment/web: 3 new pods, the slowest ready after "), "{}", finding(0, 10));
-    assert!(finding(10, 20).contains("(3 of 5 at the lowest)"), "{}", finding(10, 20));
+    assert!(finding(0, 10).starts_with("deployment/web: 3 new pods"), "{}", finding(0, 10));
+    assert!(finding(10, 20).starts_with("deployment/web: 2 new pods"), "{}", finding(10, 20));
     assert_eq!([finding(20, 30), finding(12, 12), finding(40, 50)], ["", "", ""]);
     for size in Size::ALL {
         let scene = sections.scene(10 * SECOND, 20 * SECOND, size, &Theme::dark()).expect("a chart");

@@ -1,15 +1,12 @@
 //! A cluster at one instant: its objects, their Events, and what is broken around them.
 
-use std::cell::Cell;
-
 use kernel::Instant;
 use objects::selector::Selector;
-use references::{Manifest, ObjectId};
+use references::ObjectId;
 use serde_json::Value;
 
+use crate::Nanos;
 use crate::evidence::Evidence;
-use crate::walk::Walk;
-use crate::{Link, Nanos};
 
 /// The objects of a running cluster, or those of a run's history at one instant.
 pub trait Source {
@@ -103,16 +100,4 @@ pub struct Moment<'a> {
     pub clock: Instant,
     /// Whether the run ends here. Some evidence holds only for the end.
     pub is_end: bool,
-}
-
-impl Moment<'_> {
-    /// What an object waits for; `None` if it is as it should be, or does not exist.
-    pub fn diagnose(&self, object: ObjectId<'_>) -> Option<Link> {
-        Walk::new(self, &Cell::new(0)).follow_name(object)
-    }
-
-    /// For a pod or a workload that is as it should be: what its program's last request has run into.
-    pub fn diagnose_requests(&self, object: ObjectId<'_>) -> Option<Link> {
-        Walk::new(self, &Cell::new(0)).follow_requests(Manifest(&self.source.find(object)?))
-    }
 }

@@ -7,6 +7,7 @@
 //! * `object_graph` – objects and their references, as a graph.
 //! * [`architecture`] – the components of a cluster, and the messages between them, step by step.
 //! * [`story`] – the steps that led to a state, and where two runs part.
+//! * `outcomes` – the numbers in which two runs differ.
 //! * [`explanation`] – the scheduler's decision about a pod, as text and heatmap.
 //! * [`comparison`] – one workload under several configurations.
 //! * [`player`] – the page of a run, with the cluster at any instant.
@@ -22,6 +23,7 @@ pub mod export;
 pub mod from_trace;
 #[doc(hidden)]
 pub mod object_graph;
+mod outcomes;
 pub mod pictures;
 pub mod player;
 pub mod story;

@@ -306,7 +306,7 @@ fn the_chart_of_a_section_has_the_reason_for_which_a_pod_waited_there() {
                     kubectl uncordon $(kubectl get nodes -o name)";
     let folder = course("", &[("Cordon", commands)]);
     folder.run("book").ends(0);
-    assert!(folder.read("site/a.html").contains("pod/web: unschedulable for"));
+    assert!(folder.read("site/a.html").contains("pod/web: pending for"));
 }
 
 #[test]

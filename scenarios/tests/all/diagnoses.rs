@@ -39,7 +39,7 @@ fn each_broken_set_up_gets_its_chain() {
             assert!(!account["account"][part].to_string().contains("correct-horse"), "{heading}: {part}");
         }
     }
-    assert!(!answers.contains("correct-horse"));
+    assert!(!answers.contains("correct-horse") && !answers.contains("sesame"));
     insta::assert_snapshot!(answers);
 }
 
@@ -51,7 +51,7 @@ fn every_trouble_of_the_summary_is_a_state() {
         kubectl("create deployment crasher --image=busybox:1.36 -- false");
         kubectl("create job bad --image=busybox:1.36 -- false");
         during("70s", || crash("node/worker-1")); run_for("2m");
-        during("20s", || node_pressure("worker-2", "memory")); run_for("1m");
+        during("20s", || node_pressure("worker-2", #{ memory_available: "50Mi" })); run_for("1m");
         during("20s", || crash("etcd")); run_for("1m");
         during("30s", || crash("kube-scheduler")); run_for("10m");"#;
     folder.write("x.rhai", script);

@@ -188,7 +188,7 @@ fn a_node_and_its_kubelet_are_not_up_before_they_exist() {
 fn a_leader_that_stops_in_order_hands_over_and_a_missing_one_is_an_error() {
     let start = "cluster(#{ nodes: 1, schedulers: 2 }); run_for(\"5s\");";
     let script = format!(r#"{start} terminate(leader("kube-scheduler")); run_for("10s"); chart();"#);
-    assert!(!draws("release", &script, &["without a leader for 623 ms", "|released|"]).contains("run out"));
+    assert!(!draws("release", &script, &["|held by scheduler-1|", "|released|"]).contains("run out"));
 
     let at_once = r#"cluster(#{ nodes: 1, schedulers: 2 }); crash(leader("kube-scheduler")); run_for("25s"); chart();"#;
     draws("at-once", at_once, &["kube-scheduler: without a leader for"]);
@@ -236,7 +236,7 @@ fn a_pod_that_cannot_start_says_what_it_lacks() {
         apply(`{ apiVersion: v1, kind: Pod, metadata: { name: web },
             spec: { containers: [{ name: a, image: "nginx:1.27", envFrom: [{ configMapRef: { name: cfg } }] }] } }`);
         run_for("30s"); kubectl("create configmap cfg"); run_for("20s"); chart();"#;
-    draws("config", script, &["pod/web: in CreateContainerConfigError for 38 s", "|cannot start: configmap"]);
+    draws("config", script, &["pod/web: failing for 38 s (CreateContainerConfigError)", "|cannot start: configmap"]);
 }
 
 #[test]
@@ -253,7 +253,11 @@ fn a_resumed_rollout_updates_its_replicas() {
     let script = r#"mark("update"); kubectl("set image deployment/web nginx=nginx:1.27");
         kubectl("rollout pause deployment/web"); run_for("10s");
         kubectl("rollout resume deployment/web"); run_for("10s"); chart();"#;
-    draws("resume", &format!("{WEB}{script}"), &["kubectl rollout resume: ", "2 of 2 pods ready at the end"]);
+    draws(
+        "resume",
+        &format!("{WEB}{script}"),
+        &["|rollout resume web|", "deployment/web: 2 new pods, the slowest ready after"],
+    );
 }
 
 #[test]
@@ -289,6 +293,6 @@ fn a_controller_whose_watch_expires_is_not_said_to_restart() {
         run_for("6s");
         fault.end();
         run_for("15s"); chart();"#;
-    let texts = draws("no-restart", script, &["active for 6.0 s"]);
+    let texts = draws("no-restart", script, &["watches of controller/mirror expire"]);
     assert!(!texts.contains("restart"), "{texts}");
 }

@@ -75,7 +75,7 @@ fn a_page_becomes_a_deck_with_one_command() {
         "{marp}"
     );
     assert!(pdf.starts_with(b"%PDF") && pdf.windows(9).any(|part| part == b"/Count 6\n"));
-    assert!(folder.read("out/shop/slides/chart-2.svg").contains("kubectl scale"));
+    assert!(folder.read("out/shop/slides/chart-2.svg").contains(">scale "));
     folder.run("export --as slides -o talk.pdf").ends(0);
     assert_eq!(folder.bytes("talk.pdf"), pdf);
     folder.run("export --as slides").ends(0);

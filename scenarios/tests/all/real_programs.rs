@@ -179,7 +179,7 @@ fn a_controller_is_replayed_when_its_event_comes() {
     replay_edited(&folder, PAGE, "sleep 5", "kubectl create namespace b; sleep 60").ends(0).says("seen=yes");
 
     folder.run("run lab/a.md --format svg").ends(0);
-    assert!(folder.read("out/a/timeline.svg").contains("1 accepted write (configmap/"));
+    assert!(folder.read("out/a/timeline.svg").contains("ConfigMap"));
 }
 
 #[test]

@@ -101,7 +101,7 @@ const RUNS: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn the_last_lines_state_only_what_has_ended_and_blame_only_causes() {
+fn the_last_lines_state_troubles_and_blame_no_step() {
     let folder = Folder::new("run-summary");
     let mut answers = String::new();
     for (name, script) in RUNS {

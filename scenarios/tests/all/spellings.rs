@@ -99,12 +99,12 @@ fn why_answers_what_explain_does() {
     ] {
         folder.run(&format!("why shop:pod/one {line}")).ends(2).prints_error(error);
     }
-    folder.run("why shop:pod/one Pending").ends(0).prints_error("`wavetank why shop:pod/one --scheduling`");
+    folder.run("why shop:pod/one Pending").ends(0);
 
     folder
         .write("full.rhai", r#"cluster(#{ nodes: 1 }); kubectl("cordon worker-1"); kubectl("run web --image=nginx");"#);
     folder.run("run full.rhai --format trace").ends(0);
-    folder.run("why pod/web --run full").ends(0).prints_error("the pod has no node; add --scheduling");
+    folder.run("why pod/web --run full").ends(0).says("pod/web is Pending, and has no node yet");
 }
 
 #[test]

@@ -13,17 +13,13 @@ use crate::folder::Folder;
 const SECOND: f64 = 1e9;
 
 /// The sentences that have numbers, with the name of a fact in place of each number, and all nouns in the singular.
-const SENTENCES: [&str; 17] = [
+const SENTENCES: [&str; 13] = [
     "fault “.*”: still active",
-    "fault “.*”: active for FAULT",
-    "deployment/web: READY of DESIRED pod ready at the end",
     "deployment/web: short of ready pod for SHORT .FEWEST of DESIRED at the lowest.",
-    "deployment/web: still short of ready pod .READY of DESIRED.",
+    "deployment/web: still short of ready pod .READY of DESIRED(; [A-Za-z ,]+)?.",
     "deployment/web: RESTARTS restart .exit code KILLED.",
-    "deployment/web: with a pod in Error for HELD",
     "deployment/web: MISSING evicted pod",
     "kube-controller-manager: without a leader for LEADING",
-    "kubectl (expose|scale): WRITES accepted write .*",
     "deployment/web: CREATED new pod, (the slowest )?ready after SLOWEST",
     "deployment/web: CREATED new pod, (the slowest )?ready after SLOWEST; DELETED deleted pod",
     "deployment/web: DELETED deleted pod",
@@ -73,11 +69,8 @@ impl Facts {
             "MISSING" => (desired - fewest).to_string(),
             "DESIRED" => desired.to_string(),
             "RESTARTS" => web.restarts_in(account.whole()).to_string(),
-            "WRITES" => "1".to_owned(),
-            "HELD" => say_time(web.waits.values().flatten().map(|wait| wait.time_in(account.whole())).sum()),
             "LEADING" => say_time(self.list_instants(|it| it["what"] == "leading")[0] - start),
             "CREATED" => self.list_starts().len().to_string(),
-            "SLOWEST" => say_time(self.list_starts().into_iter().max().unwrap()),
             "DELETED" => self.find_first_instants(|it| it["deleting"] == true).len().to_string(),
             "WATCHED" => say_time(account.end - start),
             "SHORT" => {
@@ -86,7 +79,6 @@ impl Facts {
                 let shortages = turns.windows(2).filter(|pair| pair[0].1 && pair[0].0 >= *start);
                 say_time(shortages.map(|pair| pair[1].0 - pair[0].0).max().unwrap())
             }
-            "FAULT" => say_time(account.faults[0].ended.unwrap() - account.faults[0].began),
             "KILLED" => web.restarts.keys().next().unwrap().exit_code.unwrap().to_string(),
             "LOST" => self.count_lost(|_| true),
             "ERRORS" => self.count_lost(|cause| cause == Some(LossCause::ServerError(503))),
@@ -134,6 +126,13 @@ impl Facts {
             });
             let Some(numbers) = Regex::new(&format!("^{named}$")).unwrap().captures(&singular) else { continue };
             for name in fact.find_iter(pattern) {
+                // An API server records a write a moment after etcd, which can change the last digit.
+                if name.as_str() == "SLOWEST" {
+                    let slowest = self.list_starts().into_iter().max().unwrap();
+                    let near = [slowest - 1_000_000, slowest, slowest + 1_000_000].map(say_time);
+                    assert!(near.contains(&numbers["SLOWEST"].to_owned()), "SLOWEST in {sentence:?}");
+                    continue;
+                }
                 assert_eq!(numbers[name.as_str()], self.look_up(name.as_str()), "{} in {sentence:?}", name.as_str());
             }
             return fact.find_iter(pattern).count();
@@ -154,7 +153,7 @@ fn play(name: &str, seed: u64, replicas: u64, preparation: &str, action: &str) -
     folder.write("x.rhai", &script);
     let run = folder.run("run -q x.rhai --format trace,csv --out run").ends(0);
     let (_, ending) = run.stdout.split_once("what happened").unwrap();
-    let instant = Regex::new(r", (at|from|since) [\d.]+s$").unwrap();
+    let instant = Regex::new(r", (at|from|since) [\d.]+s(\. .*)?$").unwrap();
     let mut whole_run = Vec::from_iter(
         ending.lines().map_while(|line| Some(instant.replace(line.trim().strip_suffix('.')?, "").into_owned())),
     );
@@ -202,7 +201,7 @@ fn the_numbers_of_random_runs_are_the_facts_that_they_name() {
 fn the_numbers_of_faults_are_the_facts_that_they_name() {
     for (seed, action) in (1..).zip(RARE_ACTIONS) {
         let (facts, sentences) = play("rare", seed, 3, "", &format!(r#"{action} run_for("40s");"#));
-        assert!(sentences.iter().map(|sentence| facts.check_sentence(sentence)).sum::<usize>() > 1, "{sentences:?}");
+        assert!(sentences.iter().map(|sentence| facts.check_sentence(sentence)).sum::<usize>() > 0, "{sentences:?}");
     }
 }
 

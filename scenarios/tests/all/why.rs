@@ -241,7 +241,7 @@ const BYSTANDERS: [(&str, &str); 5] = [
     (
         r#"during("20s", || crash("kube-controller-manager")); kubectl("scale deployment web --replicas=5");
         kubectl(`patch deployment web -p '{"spec":{"revisionHistoryLimit":4}}'`); run_for("50s");"#,
-        "deployment/web",
+        "deployment/web RolledOut",
     ),
     (
         r#"during("10s", || crash("kubelet/worker-1")); run_for("1s"); crash("node/worker-1"); run_for("70s");"#,
@@ -270,7 +270,7 @@ fn a_bystander_is_not_the_root() {
         folder.run("run a.rhai --format trace,transcript").ends(0);
         let report = folder.read("out/a/resilience.txt");
         let (_, summary) = report.split_once("WHAT HAPPENED\n").unwrap();
-        answers += &format!("{summary}{}\n", ask(&folder, &[question]));
+        answers += &format!("{summary}{}\n", ask(&folder, &[&format!("{question} --max-events 0")]));
     }
     insta::assert_snapshot!(answers);
 }

@@ -29,8 +29,9 @@ const WRITERS: [(&str, &str); 18] = [
 ];
 
 /// Who may read, and why.
-const READERS: [(&str, &str); 13] = [
+const READERS: [(&str, &str); 14] = [
     ("scenarios/run/host-files/src/real.rs", "the disk of the reader"),
+    ("scenarios/run/artifacts/src/recipe.rs", "streams inputs of any size, and keeps only their digests"),
     (WRITER, "looks at what it would replace"),
     ("scenarios/run/artifacts/src/manifest.rs", "the same"),
     ("scenarios/run/artifacts/src/unlisted.rs", "the same"),

@@ -4,11 +4,12 @@ use go::humanize::{counted_with_commas, with_commas};
 use kernel::sort::SharedSort;
 
 use super::components::Component;
-use super::log::{Log, Place};
+use super::log::{Log, Object, Place};
 use super::outages::{ComponentState, list_episodes};
+use super::states::{State, reached};
 use super::waits::{describe_trouble, name_object};
 use crate::choosing::drawing::{About, Trouble, TroubleState};
-use crate::duration::{MINUTE, short};
+use crate::duration::{MINUTE, SECOND, short};
 use crate::reading::account::Traffic;
 
 /// From one instant to another. [ns]
@@ -41,12 +42,15 @@ impl Gauge {
     /// `None` for the troubles of faults and commands.
     pub(super) fn of_trouble(log: &Log<'_>, trouble: &Trouble) -> Option<Gauge> {
         let Trouble { stay, about, state, .. } = trouble;
+        // A run that ends right after a command has had no time for its pods.
+        if !stay.has_ended && trouble.measure_length() < SECOND {
+            return None;
+        }
         let created = match about {
-            About::Object(name) => log.objects().iter().find(|it| name_object(it) == name.as_id())?.commits.first(),
+            About::Object(name) => find_creation(log, log.objects().iter().find(|it| name_object(it) == name.as_id())?),
             About::Component(_) => None,
             About::Traffic(_) | About::Fault | About::Command => return None,
         };
-        let created = created.and_then(|first| u64::try_from(log.entry(*first as Place).at).ok());
         let measured = Measured::State { about: about.clone(), subject: stay.subject.clone(), state: *state };
 
         let mut headline = describe_trouble(trouble);
@@ -155,12 +159,20 @@ impl Measured {
             }
             Measured::Outage { component, subject, state } => {
                 // Only a fault names a zone, so a run without that fault has no such component.
-                let episodes = Component::find(log, component).map(|it| list_episodes(log, &it)).unwrap_or_default();
+                let Some(component) = Component::find(log, component) else { return Some(Vec::new()) };
+                let episodes = list_episodes(log, &component);
                 let own = episodes.iter().filter(|episode| episode.subject == *subject && episode.state == *state);
                 Some(own.map(|episode| episode.find_period(log)).collect())
             }
         }
     }
+}
+
+/// `None` for an object that the cluster had from the start. [ns]
+fn find_creation(log: &Log<'_>, object: &Object) -> Option<u64> {
+    let first = *object.commits.first()? as Place;
+    let is_creation = reached(log, object).iter().any(|it| it.place == first && it.state == State::Created);
+    is_creation.then(|| log.entry(first).at.max(0) as u64)
 }
 
 /// `None` also if the stream has sent nothing.

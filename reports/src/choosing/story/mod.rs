@@ -30,7 +30,6 @@ mod incidents;
 mod log;
 mod mermaid;
 mod outages;
-mod outcomes;
 mod owners;
 mod rollout;
 mod scope;
@@ -54,9 +53,6 @@ pub use error::NoStory;
 pub use gauge::Gauge;
 pub use log::Log;
 pub use mermaid::mermaid;
-#[doc(hidden)]
-pub use outcomes::headlines;
-pub(crate) use outcomes::list_differing_counts;
 pub use scope::Scope;
 #[doc(hidden)]
 pub use selection::{Selection, explain_last};
@@ -76,6 +72,8 @@ use self::components::Component;
 use self::incidents::Incident;
 use self::steps::{Span, WAIT};
 use crate::choosing::drawing::{Trouble, TroubleState};
+#[doc(hidden)]
+pub use crate::choosing::outcomes::headlines;
 use crate::layout::timeline::SpanKind;
 use crate::reading::history::wanted::{WantedState, has_rollouts};
 
@@ -416,7 +414,7 @@ fn tell_without_state(log: &Log<'_>, object: &log::Object, question: &Question<'
     let own = log.troubles.iter().filter(|trouble| trouble.is_about(waits::name_object(object)));
     let chain = waits::diagnose(log, object, i64::MAX).or_else(|| waits::diagnose_requests(log, object));
     if chain.is_none() {
-        let longest = waits::find_longest(own).filter(|_| !log.is_deleted(object));
+        let longest = if log.looks_back && !log.is_deleted(object) { waits::find_longest(own) } else { None };
         return longest.map_or(story.clone(), |trouble| Ok(tell_past_trouble(log, trouble, story.ok(), question.all)));
     }
 
@@ -435,20 +433,21 @@ fn tell_without_state(log: &Log<'_>, object: &log::Object, question: &Question<'
     Ok(story.with_waits(chain))
 }
 
-/// A trouble that lies within the latest rollout is a part of that rollout's story.
+/// A trouble that lies within the latest story, such as a rollout or the start of a pod, is a part of that story.
 fn tell_past_trouble(log: &Log<'_>, trouble: &Trouble, latest: Option<Story>, all: bool) -> Story {
     let (start, end) = trouble.stay.period;
-    let mut story = match latest {
-        Some(rollout) if rollout.state == State::RolledOut.as_str() => {
-            if rollout.at - rollout.took as i64 <= start as i64 && end as i64 <= rollout.at + WAIT {
-                return Story { gauge: Gauge::of_trouble(log, trouble), ..rollout };
-            }
-            let mut story = waits::explain_trouble(log, trouble, all);
-            story.choices.push("For the latest rollout, ask about the state RolledOut.".to_owned());
-            story
-        }
-        _ => waits::explain_trouble(log, trouble, all),
-    };
+    let has_rollout = latest.as_ref().is_some_and(|latest| latest.state == State::RolledOut.as_str());
+    if let Some(latest) = latest
+        && latest.at - latest.took as i64 <= start as i64
+        && end as i64 <= latest.at + WAIT
+    {
+        return Story { gauge: Gauge::of_trouble(log, trouble), ..latest };
+    }
+
+    let mut story = waits::explain_trouble(log, trouble, all);
+    if has_rollout {
+        story.choices.push("For the latest rollout, ask about the state RolledOut.".to_owned());
+    }
     let alike = log.troubles.iter().filter(|other| other.about == trouble.about && other.state == trouble.state);
     if let count @ 2.. = alike.count() {
         let state = trouble.state.name();

@@ -83,8 +83,9 @@ pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<
     episodes.retain(|episode| state.map_or(episode.is_outage(log), |state| episode.state == state));
 
     let count = episodes.len();
-    let longest = waits::find_longest(troubles).filter(|_| state.is_none() && question.nth.is_none());
-    let usual = if state.is_none() { choose_outage(log, &episodes, longest) } else { count };
+    let wants_longest = log.looks_back && state.is_none() && question.nth.is_none();
+    let longest = if wants_longest { waits::find_longest(troubles) } else { None };
+    let usual = if wants_longest { choose_outage(log, &episodes, longest) } else { count };
     let nth = question.nth.unwrap_or(usual);
     let Some(episode) = nth.checked_sub(1).and_then(|place| episodes.get(place)) else {
         return Err(NoStory::new(match (state.map(ComponentState::as_str), count) {
@@ -272,12 +273,12 @@ impl Reader<'_> {
                 self.leader = Some(Agent::Etcd(member));
                 self.end(ComponentState::NoLeader, &component.name, place);
             }
-            EtcdNote::Stopped | EtcdNote::LeaderLost { .. } if component.is_whole => {
-                if self.leader == Some(by) {
-                    self.begin(ComponentState::NoLeader, &component.name, place);
-                }
+            EtcdNote::Stopped | EtcdNote::LeaderLost { .. } if component.is_whole && self.leader == Some(by) => {
+                self.begin(ComponentState::NoLeader, &component.name, place);
             }
-            EtcdNote::LeaderLost { .. } => self.begin(ComponentState::NoLeader, &component.name, place),
+            EtcdNote::LeaderLost { .. } if !component.is_whole => {
+                self.begin(ComponentState::NoLeader, &component.name, place)
+            }
             _ => {}
         }
     }

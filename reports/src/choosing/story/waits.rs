@@ -66,7 +66,7 @@ pub(super) fn add_chain_of_record(log: &Log<'_>, story: Story, place: Place) -> 
     if waits.is_some() { Story { note: String::new(), ..story.with_waits(waits) } } else { story }
 }
 
-/// The story of the last of some troubles, or of the one that the question chooses; `None` if there are none.
+/// The story of the longest or last of some troubles, or of the one that the question chooses; `None` if there are none.
 pub(super) fn choose_trouble(
     log: &Log<'_>,
     mut troubles: Vec<&Trouble>,
@@ -77,7 +77,11 @@ pub(super) fn choose_trouble(
     troubles.retain(|trouble| trouble.state == state);
 
     let count = troubles.len();
-    let nth = question.nth.unwrap_or(count);
+    // The summary states the longest trouble of an object, and its words must lead to the same one.
+    let of_object = troubles.iter().copied().filter(|trouble| matches!(trouble.about, About::Object(_)));
+    let longest = if log.looks_back { find_longest(of_object) } else { None };
+    let usual = troubles.iter().position(|trouble| longest.is_some_and(|longest| longest.stay == trouble.stay));
+    let nth = question.nth.unwrap_or(usual.map_or(count, |place| place + 1));
     let times = format!("{} {} {}", troubles[0].stay.subject, troubles[0].write_past_state(), counted(count, "time"));
     let Some(trouble) = nth.checked_sub(1).and_then(|place| troubles.get(place)) else {
         return Err(NoStory::new(format!("{times}; count from 1")));

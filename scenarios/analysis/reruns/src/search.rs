@@ -20,7 +20,7 @@ use crate::steps::{Step, list_steps};
 
 /// The seeds besides the run's own that must have the trouble, and agree.
 const OTHER_SEEDS: usize = 2;
-/// The seeds that are tried if one of those lacks the trouble. It then depends on luck, such as the node of a pod.
+/// The seeds that are tried if one of those lacks the trouble. It then depends on chance, as a race does.
 const MORE_SEEDS: usize = 11;
 /// The reruns with which one suspect is confirmed.
 const CONFIRMATION: usize = 2 * OTHER_SEEDS;

@@ -67,7 +67,7 @@ fn make_step(calls: &[(usize, &StepCall)], gauge: &Gauge) -> Step {
         row: Row { file, line, text: first.text.clone(), calls: calls.len(), role, without: None },
         calls: calls.iter().map(|(_, call)| call.id.clone()).collect(),
         position,
-        distance: calls.iter().map(|(_, call)| call.began.abs_diff(gauge.period.0)).min().unwrap_or_default(),
+        distance: calls.iter().map(|(_, call)| call.began.abs_diff(gauge.period.0)).fold(u64::MAX, u64::min),
         is_sum: false,
         is_command: first.is_command,
     }

@@ -40,13 +40,18 @@ impl Answer {
         let steps = story::text(story);
 
         let Some(chain) = story.waits.as_ref().filter(|_| is_unwell) else {
-            let is_tested = self.verdict != Verdict::NoRecipe;
-            return if is_tested { format!("{verdict}{table}\n{steps}") } else { format!("{steps}\n{verdict}") };
+            // The reader has asked how a pod started or a rollout went, and the reruns have nothing to add.
+            let is_aside = matches!(self.verdict, Verdict::NoStep { .. }) && story.headline.is_empty();
+            let is_last = is_aside || self.verdict == Verdict::NoRecipe;
+            return if is_last { format!("{steps}\n{verdict}{table}") } else { format!("{verdict}{table}\n{steps}") };
         };
         // If the chain has one end, the other step of a pair has only caused a similar trouble, which is over.
         let is_exact = self.verdict == Verdict::Steps || gauge.counts_requests() || chain.list_ends().len() > 1;
         if self.has_cause() && is_exact {
-            format!("{verdict}{}\n\n{steps}{table}", chain.write_briefly().join("\n"))
+            let brief = chain.write_briefly();
+            let is_whole = brief.len() + 1 >= chain.list_all().len();
+            let steps = if is_whole { story::text(&Story { waits: None, ..story.clone() }) } else { steps };
+            format!("{verdict}{}\n\n{steps}{table}", brief.join("\n"))
         } else {
             format!("{steps}\n{verdict}{table}")
         }
@@ -65,13 +70,18 @@ impl Answer {
 
     /// Leaving out an innocent step changes a size by up to 15 %.
     fn is_partial_cause(&self, row: &Row) -> bool {
-        row.role == Role::NotProven && row.find_size().zip(self.size).is_some_and(|(left, size)| left < size - size / 4)
+        let is_turn_of_cause =
+            self.list_rows(Role::Cause).iter().any(|it| it.calls > 1 && it.write_place() == row.write_place());
+        row.role == Role::NotProven
+            && !is_turn_of_cause
+            && row.find_size().zip(self.size).is_some_and(|(left, size)| left < size - size / 4)
     }
 
     fn write_finding(&self, gauge: &Gauge) -> String {
-        let size = gauge.write_size(self.size.unwrap_or_default());
+        let write = |size: Option<u64>| size.map_or("an unknown size".to_owned(), |size| gauge.write_size(size));
+        let size = write(self.size);
         let causes = self.list_rows(Role::Cause);
-        let write_left = |row: &Row| gauge.write_size(row.find_size().unwrap_or_default());
+        let write_left = |row: &Row| write(row.find_size());
         match (&self.verdict, &causes[..]) {
             (Verdict::Steps, [only]) => {
                 format!("Cause: {}. Without it, {} instead of {size}.", only.write_name(), write_left(only))
@@ -122,7 +132,7 @@ impl Answer {
     fn write_no_step(&self) -> String {
         let has = |role: Role| self.steps.iter().any(|row| row.role == role);
         let why = if has(Role::TroubleIsRare) {
-            ": few other seeds have the trouble. It may need luck, or the script may name a generated pod"
+            ": few other seeds have the trouble. It may depend on chance, or the script may name a generated pod"
         } else if has(Role::DependsOnSeed) {
             ": the seeds disagree"
         } else if has(Role::NotTried) || self.untried_pairs > 0 {

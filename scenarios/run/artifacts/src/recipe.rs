@@ -1,6 +1,6 @@
 //! What it takes to repeat a run. The manifest of the run's folder has it.
 //!
-//! A recipe has no permission, such as `--allow-run`: whoever repeats the run must give those again.
+//! A recipe has no permission, such as `--allow-run`: the command that repeats the run must get those again.
 
 use std::fs::File;
 use std::io;
@@ -11,8 +11,6 @@ use script::{Limits, Options, Run, Script};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use simulation::session::{Nanos, Overrides};
-
-use crate::writer::relative;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -90,19 +88,14 @@ impl Recipe {
         })
     }
 
-    /// The same with paths from the run's folder, so that a project can be moved.
-    pub(crate) fn seen_from(mut self, folder: &Path) -> Option<Recipe> {
-        let folder = folder.canonicalize().ok()?;
-        let inputs = self.inputs.iter_mut().map(|input| &mut input.path);
-        for path in inputs.chain(&mut self.offline).chain(&mut self.scheduler) {
-            *path = relative(&folder, &path.canonicalize().or_else(|_| std::path::absolute(&*path)).ok()?).into();
-        }
-        Some(self)
+    /// The manifest has them relative to the run's folder, so that a project can be moved.
+    pub(crate) fn list_paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
+        self.inputs.iter_mut().map(|input| &mut input.path).chain(&mut self.offline).chain(&mut self.scheduler)
     }
 
     /// The script and its options, if the script and all its inputs are unchanged.
     pub fn open(&self, folder: &Path, script: &Path) -> Result<(Script, Options), Unrepeatable> {
-        let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let name = |path: &Path| path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         let path = script.canonicalize().map_err(|_| Unrepeatable::Gone(name(script)))?;
         let script = Script::read(&path).map_err(Unrepeatable::Unreadable)?;
         if digest_text(&script.text) != self.sha256 {

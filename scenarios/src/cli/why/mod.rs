@@ -83,7 +83,8 @@ pub(super) struct WhyArgs {
     /// Show this scheduling attempt, counted from 1; implies --scheduling [default: the last attempt]
     #[arg(long, value_name = "N", conflicts_with_all = OF_STATES)]
     attempt: Option<u32>,
-    /// Which outage, burst, rollout or arrival in the state to explain, counted from 1 [default: the last]
+    /// Which outage, burst, rollout or arrival in the state to explain, counted from 1 [default: the longest trouble,
+    /// or else the last]
     #[arg(long, value_name = "N")]
     nth: Option<usize>,
     /// Show every record of the trace instead of a summary
@@ -101,8 +102,8 @@ pub(super) struct WhyArgs {
     #[arg(long = "out", value_name = "RUN", hide = true, conflicts_with = "run")]
     older_run: Option<PathBuf>,
     /// Write the answer to this file; a .svg or .png file gets a diagram of what the object still waits for, or else
-    /// the proof of the cause, or else a waterfall chart. With --scheduling, draw a heatmap of the nodes into this .svg or .png file; -o may then be
-    /// repeated
+    /// the proof of the cause, or else a waterfall chart. With --scheduling, draw a heatmap of the nodes into this .svg
+    /// or .png file; -o may then be repeated
     #[arg(long = "output", short = 'o', value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Use dark colours for the picture
@@ -171,7 +172,7 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
     args.allowed.apply()?;
     let run = args.run.open(args.older_run.as_deref())?;
     let (log, chart_data) = read_run(&run)?;
-    let log = log.with_run(&chart_data);
+    let log = log.with_run(&chart_data).looking_back();
     let story = find_story(&log, args)?;
     let is_unwell = story.waits.is_some() && story.waits_at >= chart_data.account().end as i64;
     let asked = Asked { args, run: &run, story: &story, end: chart_data.account().end, is_unwell };

@@ -14,7 +14,7 @@ use crate::choosing::drawing::model::{Body, Group};
 use crate::choosing::drawing::rows::{OTHER_PODS, Pods, Room, list_controllers};
 use crate::choosing::drawing::summary::{Statement, Summary};
 use crate::choosing::drawing::words;
-use crate::choosing::story::list_differing_counts;
+use crate::choosing::outcomes::list_differing_counts;
 use crate::painting::short_names::shorten_pods;
 
 /// The height of a plot that has to make room. [rows]

@@ -180,7 +180,7 @@ pub(super) fn count_changed_pods(facts: &Facts, period: Period) -> Vec<Statement
             deleted += usize::from(pod.first(State::Terminating).is_some_and(|(since, _)| within(since, period)));
         }
 
-        let is_pod = workload.kind == Kind::Pod;
+        let is_pod = workload.kind == Kind::Pod && workload.pods.len() == 1;
         let mut parts = Vec::from_iter(starts.iter().max().map(|slowest| match starts.len() {
             1 if is_pod => format!("ready after {}", words::time(*slowest)),
             1 => format!("1 new pod, ready after {}", words::time(*slowest)),

@@ -146,8 +146,18 @@ fn choose_troubles(facts: &Facts, period: Period) -> Vec<Trouble> {
         }
     }
     chosen.shared_sort_by_key(|trouble| Reverse(trouble.measure_length()));
-    for trouble in chosen.iter_mut().filter(|trouble| trouble.state == TroubleState::Failing) {
-        trouble.stay.detail = Some(words::list(&Vec::from_iter(&trouble.reasons)));
+    for trouble in &mut chosen {
+        add_reasons(trouble);
     }
     chosen
+}
+
+/// The subtitle of a chart has no chain, so the statement itself must say what holds up the pods.
+fn add_reasons(trouble: &mut Trouble) {
+    let is_of_pod = matches!(trouble.state, TroubleState::Failing | TroubleState::NotReady);
+    if trouble.reasons.is_empty() || trouble.stay.has_ended && !is_of_pod {
+        return;
+    }
+    let reasons = words::list(&Vec::from_iter(&trouble.reasons));
+    trouble.stay.detail = Some(trouble.stay.detail.take().map_or(reasons.clone(), |pods| format!("{pods}; {reasons}")));
 }

@@ -264,10 +264,13 @@ fn list_reasons(workload: &Workload, (start, end): Period) -> BTreeSet<String> {
     let mut reasons = BTreeSet::new();
     for (reason, waits) in &workload.account.waits {
         let later = &waits[..waits.partition_point(|wait| wait.from < end)];
-        if let Reason::NotReady { reason, .. } = reason
-            && later.iter().rev().any(|wait| wait.time_in(start..end) > 0)
-        {
-            reasons.insert(reason.clone());
+        let name = match reason {
+            Reason::NotReady { reason, .. } => reason,
+            Reason::Unschedulable { .. } | Reason::NoRoom { .. } | Reason::Volume { .. } => "Unschedulable",
+            _ => continue,
+        };
+        if later.iter().rev().any(|wait| wait.time_in(start..end) > 0) {
+            reasons.insert(name.to_owned());
         }
     }
     if workload.account.refusals.values().flatten().any(|at| within(*at, (start, end))) {

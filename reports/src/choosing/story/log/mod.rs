@@ -76,6 +76,8 @@ pub struct Log<'a> {
     /// What the summary knows of the run, and the troubles that it lists.
     pub(super) run: Option<&'a ChartData>,
     pub(super) troubles: Vec<Trouble>,
+    /// Whether a question without a state is about the longest trouble, and not about the latest state.
+    pub(super) looks_back: bool,
     /// By the numbers of their objects.
     versions: BTreeMap<u32, &'a Versions>,
 }
@@ -201,6 +203,7 @@ impl<'a> Log<'a> {
             history: None,
             run: None,
             troubles: Vec::new(),
+            looks_back: false,
             versions: BTreeMap::new(),
         }
     }

@@ -13,6 +13,12 @@ use crate::reading::history::wanted::find_condition;
 use crate::reading::history::{Versions, read_revision};
 
 impl<'a> Log<'a> {
+    /// For a finished run. A script that asks during its run means the step that it has just taken.
+    #[doc(hidden)]
+    pub fn looking_back(self) -> Self {
+        Log { looks_back: true, ..self }
+    }
+
     /// Adds the run's troubles, and what only its objects show, such as conditions. All records must have been taken.
     #[doc(hidden)]
     pub fn with_run(mut self, run: &'a ChartData) -> Self {

@@ -217,7 +217,7 @@ impl Output {
 
     fn list(&self, files: Vec<Entry>) -> io::Result<()> {
         let script = self.place.script_from(&self.folder);
-        let recipe = self.place.recipe.clone().and_then(|recipe| recipe.seen_from(&self.folder));
+        let recipe = self.place.recipe_from(&self.folder);
         let manifest = Manifest { script, inputs: self.listed_inputs.clone(), recipe, ..Manifest::of(files) };
         self.staging.list(self.source.manifest, &manifest)
     }

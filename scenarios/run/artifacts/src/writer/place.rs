@@ -21,7 +21,7 @@ pub struct Place {
     out: Result<PathBuf, ProjectError>,
     /// Other files that the command reads.
     inputs: Vec<PathBuf>,
-    pub(super) recipe: Option<Recipe>,
+    recipe: Option<Recipe>,
 }
 
 #[derive(Clone, Debug)]
@@ -141,6 +141,16 @@ impl Place {
         let read =
             InputRecord::command_inputs().into_values().filter(|input| Some(&input.real) != self.script.as_ref());
         read.filter(|input| input.real.is_file()).map(|input| relative(&folder, &input.real)).collect()
+    }
+
+    /// The same for the paths in the run's recipe.
+    pub(super) fn recipe_from(&self, folder: &Path) -> Option<Recipe> {
+        let mut recipe = self.recipe.clone()?;
+        let folder = folder.canonicalize().ok()?;
+        for path in recipe.list_paths() {
+            *path = relative(&folder, &path.canonicalize().or_else(|_| std::path::absolute(&*path)).ok()?).into();
+        }
+        Some(recipe)
     }
 
     /// A folder that the project may not name is never used: [`Place::check`] reports it.

@@ -15,7 +15,7 @@ use crate::host::{FaultHandle, borrow};
 use crate::values::Handle;
 use crate::words;
 
-/// The commands and faults that are no steps: they only read or describe, hold other steps, or belong to an earlier step.
+/// The functions that are no steps: they only read or describe, hold other steps, or belong to an earlier step.
 const NO_STEPS: [&str; 16] = [
     "calls",
     "during",
@@ -44,7 +44,7 @@ pub(super) fn run_function(call: &Call<'_>) -> Fallible<Dynamic> {
     if borrow(call.host).experiment.is_none() {
         return run();
     }
-    // Nobody sees the charts of an experiment, and they take longer than its run.
+    // The charts of an experiment are never written, and would take longer than its run.
     if function.name == "chart" {
         return Ok("".into());
     }
@@ -134,16 +134,20 @@ fn replace_result(call: &Call<'_>, result: Dynamic) -> Fallible<Dynamic> {
     Ok(result)
 }
 
-/// `kubectl scale deployment/web --replicas=3`, or `crash("node/worker-1")`.
+/// `kubectl scale deployment/web --replicas=3`, or `crash("node/worker-1")`; without the login of a registry.
 fn describe_call(call: &Call<'_>) -> String {
     let name = call.function.name;
     let first = call.args.first().and_then(|first| first.as_immutable_string_ref().ok().map(|text| text.to_string()));
     if let Some(line) = first.filter(|_| PROGRAMS.contains(&name)) {
-        let line = line.trim().lines().next().unwrap_or_default();
+        let line = cut_to_first_line(&line);
         let is_whole = name == "shell" || line.split(' ').next() == Some(name);
         return if is_whole { line.to_owned() } else { format!("{name} {line}") };
     }
-    format!("{name}({})", Vec::from_iter(call.args.iter().map(describe_argument)).join(", "))
+    let mut arguments = Vec::from_iter(call.args.iter().map(describe_argument));
+    if name == "private_registry" && arguments.len() > 1 {
+        arguments.splice(1.., ["…".to_owned()]);
+    }
+    format!("{name}({})", arguments.join(", "))
 }
 
 fn describe_argument(argument: &Dynamic) -> String {
@@ -153,4 +157,10 @@ fn describe_argument(argument: &Dynamic) -> String {
         Err(_) if argument.is_int() || argument.is_float() || argument.is_bool() => argument.to_string(),
         _ => "…".to_owned(),
     }
+}
+
+/// The further lines of a command are a here-document, which may have the value of a Secret.
+pub(super) fn cut_to_first_line(command: &str) -> &str {
+    let command = command.trim();
+    command.split_once('\n').map_or(command, |(first, _)| first)
 }

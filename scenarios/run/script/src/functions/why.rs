@@ -24,7 +24,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     summary: "Explains when and why an object reached a state such as `\"Ready\"`, `\"Scheduled\"` or `\"Deleted\"`. \
         It prints the steps that led to the state, starting with the command that caused them, and the time that each \
         step took. If the object is not as it should be, `why` first prints what the object waits for. The command \
-        `wavetank why` does the same for a finished run.\n\n\
+        `wavetank why` also proves causes, for a finished run.\n\n\
         `why` accepts every [target](#targets) and every state that [`wait`](#wait) accepts. Of several objects, it \
         explains the one that reached the state last. A name without a namespace is searched in all namespaces. \
         Without a \

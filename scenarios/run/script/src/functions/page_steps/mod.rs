@@ -32,6 +32,7 @@ use self::settle::{final_state, is_left_alone};
 pub(crate) use self::terminals::end_section;
 use self::terminals::{choose_node, free_ports, interrupt, is_used_later, report_interrupt, terminal_for};
 use super::commands::result;
+use super::leaving_out;
 use super::prose::add_mark;
 use super::terminal::{explain_refused, open, type_in, wait_for_prompt};
 use crate::call::Call;
@@ -123,7 +124,8 @@ fn take_step(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     let place = borrow(call.host).in_source(crate::Place { file, line: command.line, column: 0 });
     let run = || {
         carry_out(call, command, number)?;
-        let outcome = with(call, |following| following.run.outcomes.get(&number).cloned())?.unwrap_or_default();
+        let outcome = with(call, |following| following.run.outcomes.get(&number).cloned())?;
+        let Some(outcome) = outcome else { return Ok(Dynamic::UNIT) };
         Ok(result(&Exit { code: outcome.exit.unwrap_or(0), stdout: outcome.stdout, stderr: outcome.stderr }))
     };
     // A later directive may capture a part of the output.
@@ -132,8 +134,8 @@ fn take_step(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
         with(call, |following| following.printed.extend(printed))?;
         Ok(result)
     };
-    let text = command.text.lines().next().unwrap_or_default().to_owned();
-    super::leaving_out::take_step(call, place, text, run, replace).map(drop)
+    let text = leaving_out::cut_to_first_line(&command.text).to_owned();
+    leaving_out::take_step(call, place, text, run, replace).map(drop)
 }
 
 /// Runs a step, and attributes its transcript entries and its assumptions to `line` of the lesson.

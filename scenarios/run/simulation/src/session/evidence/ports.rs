@@ -1,4 +1,4 @@
-//! Finds the Services whose ready pods do not listen on a `targetPort`, even if nobody has sent a request.
+//! Finds the Services whose ready pods do not listen on a `targetPort`, even if no client has sent a request.
 
 use std::collections::{BTreeMap, BTreeSet};
 

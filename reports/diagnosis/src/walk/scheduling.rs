@@ -8,9 +8,9 @@ use objects::quantity::Quantity;
 use references::{Field, Manifest, ObjectId, Relation};
 use serde_json::Value;
 
-use crate::walk::{MAX_BRANCHES, Walk, blame_field, find_condition, read_labels};
+use super::{MAX_BRANCHES, Walk, blame_field, deletions, find_condition, nodes, pods, read_labels};
 use crate::words::{join_some, quote, state_field, write_value};
-use crate::{Link, Part, Problem, deletions, name_object, nodes, pods};
+use crate::{Link, Part, Problem, name_object};
 
 const TERMS: &str = "spec.nodeAffinity.required.nodeSelectorTerms";
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
@@ -25,7 +25,7 @@ struct Refusal<'a> {
     next: Vec<Link>,
 }
 
-pub(crate) fn explain_pending(walk: &Walk<'_>, pod: Manifest<'_>) -> Link {
+pub(super) fn explain_pending(walk: &Walk<'_>, pod: Manifest<'_>) -> Link {
     if pod.get("spec.schedulingGates").items().next().is_some() {
         return blame_field(pod, "spec.schedulingGates", "SchedulingGated", "is SchedulingGated");
     }
@@ -97,7 +97,7 @@ fn list_unbound_claims(walk: &Walk<'_>, pod: Manifest<'_>) -> Vec<Link> {
 }
 
 /// The fields by which a DaemonSet rules nodes out, as the end of a sentence.
-pub(crate) fn describe_demands(walk: &Walk<'_>, workload: Manifest<'_>) -> String {
+pub(super) fn describe_demands(walk: &Walk<'_>, workload: Manifest<'_>) -> String {
     let nodes = walk.list("Node", "");
     let mut demands = describe_node_selection(workload.pod_spec(), &nodes);
     let taints = nodes.iter().flat_map(|node| list_untolerated(workload.pod_spec(), Manifest(node)));

@@ -2,22 +2,22 @@
 
 use references::{Field, Manifest, ObjectId, ObjectName, Relation, Usage};
 
-use crate::walk::{Walk, find_condition, find_controller, holds};
+use super::{Walk, containers, find_condition, find_controller, holds, nodes, scheduling};
 use crate::words::{quote, quote_end, state_field};
-use crate::{Link, Part, Problem, containers, nodes, scheduling};
+use crate::{Link, Part, Problem};
 
-pub(crate) fn is_active(pod: Manifest<'_>) -> bool {
+pub(super) fn is_active(pod: Manifest<'_>) -> bool {
     !matches!(pod.get("status.phase").text(), "Succeeded" | "Failed") && !pod.get("metadata.deletionTimestamp").is_set()
 }
 
 /// The status of a pod stays as it is when its node loses power.
-pub(crate) fn is_ready(walk: &Walk<'_>, pod: Manifest<'_>) -> bool {
+pub(super) fn is_ready(walk: &Walk<'_>, pod: Manifest<'_>) -> bool {
     let machine = Part::Machine(pod.get("spec.nodeName").text().to_owned());
     holds(pod, "Ready") && !walk.moment.outages.iter().any(|outage| outage.parts.contains(&machine))
 }
 
 /// A pod that restarts again and again may be ready for the moment.
-pub(crate) fn is_unwell(walk: &Walk<'_>, pod: Manifest<'_>) -> bool {
+pub(super) fn is_unwell(walk: &Walk<'_>, pod: Manifest<'_>) -> bool {
     if pod.get("status.phase").text() == "Succeeded" {
         return false;
     }
@@ -26,7 +26,7 @@ pub(crate) fn is_unwell(walk: &Walk<'_>, pod: Manifest<'_>) -> bool {
 }
 
 /// The same text for pods that have the same problem, even if they are at different points of a back-off.
-pub(crate) fn summarize_status(pod: Manifest<'_>) -> String {
+pub(super) fn summarize_status(pod: Manifest<'_>) -> String {
     let mut parts = vec![
         find_controller(pod).get("name").text_or(pod.name()).to_owned(),
         pod.label("controller-revision-hash").text().to_owned(),
@@ -47,7 +47,7 @@ pub(crate) fn summarize_status(pod: Manifest<'_>) -> String {
     parts.join("\n")
 }
 
-pub(crate) fn test_pod(walk: &Walk<'_>, pod: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_pod(walk: &Walk<'_>, pod: Manifest<'_>) -> Option<Link> {
     if !is_unwell(walk, pod) {
         return None;
     }
@@ -150,7 +150,7 @@ fn describe_progress(walk: &Walk<'_>, pod: Manifest<'_>) -> Link {
 }
 
 /// The faults of the programs in a pod. The account knows such a fault by the workloads that it has struck.
-pub(crate) fn list_program_faults(walk: &Walk<'_>, pod: Manifest<'_>) -> Vec<Link> {
+pub(super) fn list_program_faults(walk: &Walk<'_>, pod: Manifest<'_>) -> Vec<Link> {
     let mut parts = vec![Part::Programs(pod.id().to_name())];
     let mut owner = name_controller(pod);
     for _ in 0..2 {
@@ -169,7 +169,7 @@ fn name_controller(object: Manifest<'_>) -> Option<ObjectName> {
 }
 
 /// The Secrets with which the kubelet would log in to a registry, if they do not exist.
-pub(crate) fn list_missing_logins(walk: &Walk<'_>, pod: Manifest<'_>) -> Vec<Link> {
+pub(super) fn list_missing_logins(walk: &Walk<'_>, pod: Manifest<'_>) -> Vec<Link> {
     let mut needs = pod.list_needs();
     needs.retain(|need| need.usage == Usage::Names && need.target.kind == "Secret");
     needs.iter().filter_map(|need| Some(walk.find_gap(pod, need)?.reached_by(Relation::Uses))).collect()

@@ -3,10 +3,10 @@
 use references::{Field, Manifest};
 use serde_json::Value;
 
+use super::{Walk, pods, requests};
 use crate::evidence::Printer;
-use crate::walk::Walk;
 use crate::words::{quote, quote_end, write_value};
-use crate::{Link, Part, Problem, pods, requests};
+use crate::{Link, Part, Problem};
 
 const SECOND: i64 = 1_000_000_000;
 /// The kubelet forgets the failures of a container that has run for this long. [ns]
@@ -28,18 +28,18 @@ struct Container<'a> {
     must_finish: bool,
 }
 
-pub(crate) fn list_statuses(pod: Manifest<'_>) -> impl Iterator<Item = Field<'_>> {
+pub(super) fn list_statuses(pod: Manifest<'_>) -> impl Iterator<Item = Field<'_>> {
     pod.get("status.initContainerStatuses").items().chain(pod.get("status.containerStatuses").items())
 }
 
 /// It is unset if the container has never ended.
-pub(crate) fn find_last_exit(status: Field<'_>) -> Field<'_> {
+pub(super) fn find_last_exit(status: Field<'_>) -> Field<'_> {
     let current = status.get("state.terminated");
     if current.is_set() { current } else { status.get("lastState.terminated") }
 }
 
 /// Whether a running container has restarted repeatedly, and has not yet run for longer than it did the last time.
-pub(crate) fn is_looping(walk: &Walk<'_>, status: Field<'_>) -> bool {
+pub(super) fn is_looping(walk: &Walk<'_>, status: Field<'_>) -> bool {
     let paths = ["state.running.startedAt", "lastState.terminated.startedAt", "lastState.terminated.finishedAt"];
     let [Some(started), Some(began), Some(ended)] = paths.map(|path| walk.read_time(status.get(path))) else {
         return false;
@@ -53,7 +53,7 @@ pub(crate) fn is_looping(walk: &Walk<'_>, status: Field<'_>) -> bool {
 }
 
 /// One link for all containers that fail; `None` if none does.
-pub(crate) fn explain_containers(walk: &Walk<'_>, pod: Manifest<'_>) -> Option<Link> {
+pub(super) fn explain_containers(walk: &Walk<'_>, pod: Manifest<'_>) -> Option<Link> {
     let inits = pod.get("spec.initContainers").items().count();
     let mut joined: Option<Link> = None;
     for (place, spec) in pod.list_containers().enumerate() {

@@ -1,4 +1,19 @@
 //! The way from an object to those that it waits for, and the steps that all kinds share.
+//!
+//! * `workloads`, `pods`, `services`, `volumes`, `nodes`, `deletions` – the tests.
+//! * `containers`, `scheduling`, `refusals`, `requests` – what the kubelet, the scheduler, the API server and the
+//!   network have against a pod.
+
+mod containers;
+mod deletions;
+mod nodes;
+mod pods;
+mod refusals;
+mod requests;
+mod scheduling;
+mod services;
+mod volumes;
+mod workloads;
 
 use std::cell::Cell;
 use std::cmp::Reverse;
@@ -10,7 +25,7 @@ use references::{Field, Lack, Manifest, Need, ObjectId, ObjectName, Relation, Us
 use serde_json::Value;
 
 use crate::words::{is_similar, join_some, state_condition, state_field};
-use crate::{Event, Link, Moment, Part, Problem, deletions, nodes, pods, requests, services, volumes, workloads};
+use crate::{Event, Link, Moment, Part, Problem};
 
 /// Limit on the different problems of one list of objects, such as the pods of a Deployment.
 pub(crate) const MAX_BRANCHES: usize = 3;
@@ -22,6 +37,18 @@ pub(crate) struct Walk<'a> {
     /// The objects from the first one to the one that is being examined.
     path: Vec<ObjectName>,
     examined: &'a Cell<usize>,
+}
+
+impl Moment<'_> {
+    /// What an object waits for; `None` if it is as it should be, or does not exist.
+    pub fn diagnose(&self, object: ObjectId<'_>) -> Option<Link> {
+        Walk::new(self, &Cell::new(0)).follow_name(object)
+    }
+
+    /// For a pod or a workload that is as it should be: what its program's last request has run into.
+    pub fn diagnose_requests(&self, object: ObjectId<'_>) -> Option<Link> {
+        Walk::new(self, &Cell::new(0)).follow_requests(Manifest(&self.source.find(object)?))
+    }
 }
 
 impl<'a> Walk<'a> {

@@ -5,14 +5,14 @@
 
 use references::{Field, Manifest, ObjectId, Relation, Usage};
 
-use crate::walk::{Walk, blame_field, find_condition, holds};
+use super::{Walk, blame_field, find_condition, holds};
 use crate::words::{quote, write_value};
 use crate::{Link, Part, Problem};
 
 const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 
 /// The refusal of the last attempt of a controller to create something.
-pub(crate) fn find_refusal(walk: &Walk<'_>, maker: Manifest<'_>) -> Option<Link> {
+pub(super) fn find_refusal(walk: &Walk<'_>, maker: Manifest<'_>) -> Option<Link> {
     let mut attempts = walk.list_events(maker);
     attempts.retain(|event| matches!(event.reason.as_str(), "FailedCreate" | "SuccessfulCreate"));
     let message = match maker.kind() {

@@ -3,7 +3,7 @@
 use objects::quantity::Quantity;
 use references::{Field, Manifest, ObjectId, Relation};
 
-use crate::walk::{MAX_BRANCHES, Walk, blame_field, read_labels, read_selector};
+use super::{MAX_BRANCHES, Walk, blame_field, read_labels, read_selector};
 use crate::words::{quote, state_field, write_value};
 use crate::{Link, Part, Problem};
 
@@ -12,7 +12,7 @@ const NO_PROVISIONER: &str = "kubernetes.io/no-provisioner";
 /// The scheduler sets it once it has chosen a node for a pod that uses the claim.
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 
-pub(crate) fn test_claim(walk: &Walk<'_>, claim: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_claim(walk: &Walk<'_>, claim: Manifest<'_>) -> Option<Link> {
     let phase = claim.get("status.phase").text_or("Pending");
     if phase == "Bound" {
         return None;
@@ -120,7 +120,7 @@ fn list_differences(volume: Manifest<'_>, claim: Manifest<'_>) -> Vec<String> {
     differences
 }
 
-pub(crate) fn test_volume(volume: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_volume(volume: Manifest<'_>) -> Option<Link> {
     match volume.get("status.phase").text() {
         "Failed" => Some(blame_field(volume, "status.message", "Failed", "has failed")),
         "Released" => {

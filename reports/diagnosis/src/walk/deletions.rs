@@ -2,11 +2,11 @@
 
 use references::{Field, Manifest, Relation};
 
-use crate::walk::{MAX_BRANCHES, Walk, is_owned_by};
+use super::{MAX_BRANCHES, Walk, is_owned_by, nodes};
 use crate::words::{join_some, state_field};
-use crate::{Link, Part, Problem, nodes};
+use crate::{Link, Part, Problem};
 
-pub(crate) fn test_deleted(walk: &Walk<'_>, object: Manifest<'_>) -> Link {
+pub(super) fn test_deleted(walk: &Walk<'_>, object: Manifest<'_>) -> Link {
     let finalizers = Vec::from_iter(object.get("metadata.finalizers").items().map(Field::text));
     let mut next = Vec::new();
     match object.kind() {
@@ -66,7 +66,7 @@ fn describe_stop(pod: Manifest<'_>) -> String {
 }
 
 /// The pods on nodes that mount a claim.
-pub(crate) fn list_users(walk: &Walk<'_>, claim: Manifest<'_>, deed: &str) -> Vec<Link> {
+pub(super) fn list_users(walk: &Walk<'_>, claim: Manifest<'_>, deed: &str) -> Vec<Link> {
     let mut links = Vec::new();
     for pod in walk.list("Pod", claim.namespace()).iter().map(Manifest) {
         if pod.get("spec.nodeName").is_set() && pod.list_mounted_claims().any(|mounted| mounted == claim.id()) {

@@ -5,14 +5,14 @@ use objects::selector::Selector;
 use references::{Field, Manifest, ObjectId, Relation, write_port};
 use serde_json::Value;
 
+use super::{Walk, blame_field, pods, read_labels, read_selector, requests, workloads};
 use crate::evidence::{ClosedPort, RequestFailure};
-use crate::walk::{Walk, blame_field, read_labels, read_selector};
 use crate::words::{is_similar, join_some};
-use crate::{Link, Problem, name_object, pods, requests, workloads};
+use crate::{Link, Problem, name_object};
 
 const WORKLOADS: [&str; 4] = ["Deployment", "StatefulSet", "DaemonSet", "ReplicationController"];
 
-pub(crate) fn test_service(walk: &Walk<'_>, service: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_service(walk: &Walk<'_>, service: Manifest<'_>) -> Option<Link> {
     if service.get("spec.type").text() == "ExternalName" {
         return follow_alias(walk, service);
     }
@@ -55,7 +55,7 @@ pub(crate) fn test_service(walk: &Walk<'_>, service: Manifest<'_>) -> Option<Lin
 }
 
 /// `80 (http) and 443`
-pub(crate) fn list_ports(service: Manifest<'_>) -> String {
+pub(super) fn list_ports(service: Manifest<'_>) -> String {
     let mut ports = Vec::new();
     for port in service.get("spec.ports").items() {
         let name = if port.get("name").is_set() { format!(" ({})", port.get("name").text()) } else { String::new() };
@@ -64,7 +64,7 @@ pub(crate) fn list_ports(service: Manifest<'_>) -> String {
     join_some(ports)
 }
 
-pub(crate) fn state_unknown_port(service: Manifest<'_>, port: u16) -> Link {
+pub(super) fn state_unknown_port(service: Manifest<'_>, port: u16) -> Link {
     let state = format!("no port {port}");
     Link::new(service.id(), Problem::MissingPart, &state, format!("has {state}; its ports: {}", list_ports(service)))
 }

@@ -3,9 +3,9 @@
 use go::humanize::counted;
 use references::{Manifest, ObjectId, Relation};
 
-use crate::walk::{MAX_BRANCHES, Walk, find_condition, find_controller, holds, read_labels, read_selector};
+use super::{MAX_BRANCHES, Walk, find_condition, find_controller, holds, pods, read_labels, read_selector};
 use crate::words::{join_some, state_condition, state_field};
-use crate::{Link, Part, Problem, pods};
+use crate::{Link, Part, Problem};
 
 const PRESSURES: [&str; 4] = ["MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"];
 
@@ -13,7 +13,7 @@ fn name_node(name: &str) -> ObjectId<'_> {
     ObjectId { kind: "Node", namespace: "", name }
 }
 
-pub(crate) fn test_node(walk: &Walk<'_>, node: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_node(walk: &Walk<'_>, node: Manifest<'_>) -> Option<Link> {
     let condition = test_conditions(walk, node);
     if !node.get("spec.unschedulable").is_true() {
         return condition;
@@ -24,7 +24,7 @@ pub(crate) fn test_node(walk: &Walk<'_>, node: Manifest<'_>) -> Option<Link> {
 }
 
 /// What keeps the kubelet of a pod from running it, or from reporting.
-pub(crate) fn follow_host(walk: &Walk<'_>, pod: Manifest<'_>) -> Vec<Link> {
+pub(super) fn follow_host(walk: &Walk<'_>, pod: Manifest<'_>) -> Vec<Link> {
     let name = pod.get("spec.nodeName").text();
     match walk.moment.source.find(name_node(name)) {
         None if walk.moment.source.is_recorded(name_node(name)) => {
@@ -38,7 +38,7 @@ pub(crate) fn follow_host(walk: &Walk<'_>, pod: Manifest<'_>) -> Vec<Link> {
 }
 
 /// A node that is not ready or is under pressure.
-pub(crate) fn follow_condition(walk: &Walk<'_>, name: &str) -> Option<Link> {
+pub(super) fn follow_condition(walk: &Walk<'_>, name: &str) -> Option<Link> {
     test_conditions(walk, Manifest(&walk.moment.source.find(name_node(name))?))
 }
 
@@ -46,7 +46,7 @@ fn list_kubelet_outages(walk: &Walk<'_>, name: &str) -> Vec<Link> {
     walk.list_outages(&[Part::Machine(name.to_owned()), Part::Kubelet(name.to_owned())])
 }
 
-pub(crate) fn test_conditions(walk: &Walk<'_>, node: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_conditions(walk: &Walk<'_>, node: Manifest<'_>) -> Option<Link> {
     let name = node.name().to_owned();
     let problem = Problem::Field("status.conditions".to_owned());
     let outages = list_kubelet_outages(walk, &name);
@@ -119,7 +119,7 @@ fn is_drained_from(pod: Manifest<'_>, node: Manifest<'_>) -> bool {
         && (pods::is_active(pod) || pod.get("metadata.deletionTimestamp").is_set())
 }
 
-pub(crate) fn test_budget(walk: &Walk<'_>, budget: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_budget(walk: &Walk<'_>, budget: Manifest<'_>) -> Option<Link> {
     let count = |path| budget.get(path).integer().unwrap_or(0);
     let allowed = find_condition(budget, "DisruptionAllowed");
     let has_failed = allowed.get("reason").text() == "SyncFailed";

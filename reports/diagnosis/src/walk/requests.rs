@@ -2,20 +2,20 @@
 
 use references::{Manifest, ObjectId, ObjectName};
 
+use super::{Walk, services};
 use crate::evidence::{Client, FailedRequest, RequestFailure};
-use crate::walk::Walk;
 use crate::words::{quote, write_value};
-use crate::{Link, Problem, name_object, services};
+use crate::{Link, Problem, name_object};
 
 /// The failures that have begun, and that no later request has shown to be over.
-pub(crate) fn list_current<'a>(walk: &'a Walk<'_>) -> impl Iterator<Item = &'a FailedRequest> {
+pub(super) fn list_current<'a>(walk: &'a Walk<'_>) -> impl Iterator<Item = &'a FailedRequest> {
     let at = walk.moment.at;
     let all = walk.moment.evidence.failed_requests.iter();
     all.filter(move |request| request.first <= at && request.until.is_none_or(|until| at < until))
 }
 
 /// The last request of a container's program, if that has failed at or after `since`. [ns]
-pub(crate) fn follow_last_failure(walk: &Walk<'_>, pod: Manifest<'_>, container: &str, since: i64) -> Option<Link> {
+pub(super) fn follow_last_failure(walk: &Walk<'_>, pod: Manifest<'_>, container: &str, since: i64) -> Option<Link> {
     let client = Client::Program { pod: pod.id().to_name(), container: container.to_owned() };
     let own = list_current(walk).filter(|request| request.client == client && request.last as i64 >= since);
     let request = own.max_by_key(|request| request.last)?;
@@ -50,7 +50,7 @@ pub(crate) fn follow_last_failure(walk: &Walk<'_>, pod: Manifest<'_>, container:
     Some(Link::new(subject, problem, "failed", result).with_next(next))
 }
 
-pub(crate) fn name_client(client: &Client, namespace: &str) -> String {
+pub(super) fn name_client(client: &Client, namespace: &str) -> String {
     match client {
         Client::Program { pod, .. } => name_object(pod, namespace),
         Client::Traffic(name) => format!("traffic/{name}"),
@@ -58,7 +58,7 @@ pub(crate) fn name_client(client: &Client, namespace: &str) -> String {
 }
 
 /// Policies only allow, so each one that isolates the pod has its part in a dropped packet.
-pub(crate) fn list_policies(walk: &Walk<'_>, request: &FailedRequest) -> Vec<Link> {
+pub(super) fn list_policies(walk: &Walk<'_>, request: &FailedRequest) -> Vec<Link> {
     let RequestFailure::Dropped { policies, is_egress, is_lookup } = &request.failure else { return Vec::new() };
     let (path, side) = if *is_egress { ("spec.egress", "client") } else { ("spec.ingress", "server") };
     let packets = if *is_lookup { "the DNS lookup (port 53)" } else { "the request" };

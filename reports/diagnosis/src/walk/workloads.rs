@@ -3,9 +3,9 @@
 use references::{Manifest, ObjectId, Relation};
 use serde_json::Value;
 
-use crate::walk::{Walk, blame_field, find_condition, holds, is_owned_by, read_selector};
+use super::{Walk, blame_field, find_condition, holds, is_owned_by, pods, read_selector, refusals, scheduling};
 use crate::words::{quote, state_condition, state_field};
-use crate::{Link, Part, Problem, pods, refusals, scheduling};
+use crate::{Link, Part, Problem};
 
 /// The numbers of a workload's pods.
 struct Counts {
@@ -45,11 +45,11 @@ impl Counts {
     }
 }
 
-pub(crate) fn are_pods_recorded(walk: &Walk<'_>, near: Manifest<'_>) -> bool {
+pub(super) fn are_pods_recorded(walk: &Walk<'_>, near: Manifest<'_>) -> bool {
     walk.moment.source.is_recorded(ObjectId { kind: "Pod", namespace: near.namespace(), name: "" })
 }
 
-pub(crate) fn test_workload(walk: &Walk<'_>, workload: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_workload(walk: &Walk<'_>, workload: Manifest<'_>) -> Option<Link> {
     let sets = if workload.kind() == "Deployment" { walk.list_owned(workload, "ReplicaSet") } else { Vec::new() };
     let makers = Vec::from_iter(sets.iter().map(Manifest).chain([workload]));
     let mut pods = walk.moment.source.list("Pod", workload.namespace(), &read_selector(workload));
@@ -141,7 +141,7 @@ fn follow_autoscalers(walk: &Walk<'_>, workload: Manifest<'_>) -> Vec<Link> {
     links
 }
 
-pub(crate) fn test_autoscaler(walk: &Walk<'_>, autoscaler: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_autoscaler(walk: &Walk<'_>, autoscaler: Manifest<'_>) -> Option<Link> {
     let mut conditions = ["AbleToScale", "ScalingActive"].into_iter().map(|name| find_condition(autoscaler, name));
     let Some(failed) = conditions.find(|condition| condition.get("status").text() == "False") else {
         let is_limited = find_condition(autoscaler, "ScalingLimited").get("reason").text() == "TooManyReplicas";
@@ -157,7 +157,7 @@ pub(crate) fn test_autoscaler(walk: &Walk<'_>, autoscaler: Manifest<'_>) -> Opti
     Some(Link::new(autoscaler.id(), problem, "does not scale", text).with_next(next))
 }
 
-pub(crate) fn test_job(walk: &Walk<'_>, job: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_job(walk: &Walk<'_>, job: Manifest<'_>) -> Option<Link> {
     if holds(job, "Complete") || holds(job, "SuccessCriteriaMet") {
         return None;
     }
@@ -215,7 +215,7 @@ fn explain_failed_job(walk: &Walk<'_>, job: Manifest<'_>, reason: &str, mut pods
 }
 
 /// A CronJob has no conditions, so its newest Job decides.
-pub(crate) fn test_cron_job(walk: &Walk<'_>, cron_job: Manifest<'_>) -> Option<Link> {
+pub(super) fn test_cron_job(walk: &Walk<'_>, cron_job: Manifest<'_>) -> Option<Link> {
     if cron_job.get("spec.suspend").is_true() {
         return Some(blame_field(cron_job, "spec.suspend", "Suspended", "starts no Job"));
     }
