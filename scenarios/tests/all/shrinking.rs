@@ -141,7 +141,8 @@ fn luck_in_the_race_for_the_last_room_lets_no_size_pass() {
     let mut objects = generate_cluster(4, 7);
     let folder = set_up(&objects);
     let said = folder.run("what-if all.json shrink --seed 1").ends(0).unwrap_lines();
-    assert!(said.contains("from 7 nodes to 6") && said.contains("deployment/cart could be the one"), "{said}");
+    assert!(said.contains("from 7 nodes to 6") && said.contains("is lost, deployment/cart could be the one"), "{said}");
+    assert!(said.contains("[assumed; seed 1] reason: no room (cpu)"), "{said}");
 
     // A higher priority decides the race.
     objects[1]["spec"]["template"]["spec"]["priorityClassName"] = "high".into();

@@ -60,6 +60,11 @@ impl Harm {
         };
         Harm { failure, finding: found.recurring.clone(), rival: None }
     }
+
+    /// The workload that the harm is about. In a race, the finding only shows that room is short.
+    pub fn name_subject(&self) -> &Subject {
+        self.rival.as_ref().unwrap_or(&self.finding.worst.who)
+    }
 }
 
 impl Harms {
@@ -164,7 +169,7 @@ fn waits_today(found: Found<'_>, today: &Side<'_>) -> bool {
     known.iter().map(|one| one.finding()).any(|one| one.level >= finding.level && waits_for_node(one))
 }
 
-/// One harm for each workload. The more ordinary the failure that causes a harm, the more that harm says.
+/// One harm for each workload. An observed harm says more than an assumed one, and so does a more ordinary failure.
 pub(super) fn keep_clearest(mut harms: Vec<Harm>) -> Vec<Harm> {
     let rank = |harm: &Harm| match harm.failure {
         Failure::Removal => 0,
@@ -173,9 +178,10 @@ pub(super) fn keep_clearest(mut harms: Vec<Harm>) -> Vec<Harm> {
         Failure::Upgrade => 3,
         Failure::Zone(_) => 4,
     };
-    harms.shared_sort_by(|a, b| rank(a).cmp(&rank(b)).then(a.finding.worst.by_harm(&b.finding.worst)));
+    let order = |harm: &Harm| (harm.rival.is_some(), rank(harm));
+    harms.shared_sort_by(|a, b| order(a).cmp(&order(b)).then(a.finding.worst.by_harm(&b.finding.worst)));
 
     let mut seen = BTreeSet::new();
-    harms.retain(|harm| seen.insert(harm.finding.worst.who.clone()));
+    harms.retain(|harm| seen.insert(harm.name_subject().clone()));
     harms
 }

@@ -2,7 +2,7 @@
 
 use simulation::number::counted;
 use verdict::text::{brief, host, names, what};
-use verdict::{Effect, Subject};
+use verdict::{Effect, Reason, Subject};
 use what_if::screen::{COLUMNS, LINES, wrap_text};
 
 use super::experiment::Depth;
@@ -153,19 +153,17 @@ fn add_limit(screen: &mut Screen, limit: &Limit) {
     let (first, others) = limit.harms.split_first().expect("a harm has ruled the size out");
     let finding = &first.finding;
     let size = format!("with {} (without {})", counted(limit.nodes, "node"), host(&limit.without));
-    let cause = format!("[{}; seed {}]", finding.worst.name.as_str(), finding.seed);
+    let name = if first.rival.is_some() { "assumed" } else { finding.worst.name.as_str() };
+    let cause = format!("[{name}; seed {}]", finding.seed);
     screen.add_row("limit", &format!("{size}, {} {cause}", describe_effect(first)));
 
-    if let Some(reason) = finding.worst.deciding_reason() {
+    if let Some(reason) = find_reason(first) {
         screen.add_row("", &format!("reason: {reason}"));
-    }
-    if let Some(rival) = &first.rival {
-        screen.add_row("", &format!("assumed: {rival} could be the one that finds no room, and stay down"));
     }
     if screen.has_details {
         screen.add_entries("", others.iter().map(describe_harm).collect());
     } else if !others.is_empty() {
-        screen.add_row("", &format!("also harmed: {}", names(others.iter().map(|harm| &harm.finding.worst.who))));
+        screen.add_row("", &format!("also harmed: {}", names(others.iter().map(Harm::name_subject))));
     }
 }
 
@@ -182,12 +180,23 @@ fn describe_effect(harm: &Harm) -> String {
         Failure::Node(node) => format!("if {} is lost", host(node)),
         Failure::Zone(zone) => format!("if zone {zone} is lost"),
     };
-    format!("{when}, {}", what(&harm.finding))
+    match &harm.rival {
+        Some(rival) => format!("{when}, {rival} could be the one that finds no room, and stay down"),
+        None => format!("{when}, {}", what(&harm.finding)),
+    }
+}
+
+fn find_reason(harm: &Harm) -> Option<&Reason> {
+    let finding = &harm.finding.worst;
+    match harm.rival {
+        Some(_) => finding.reasons.iter().find(|reason| matches!(reason, Reason::NoRoom { .. })),
+        None => finding.deciding_reason(),
+    }
 }
 
 /// With its main reason.
 fn describe_harm(harm: &Harm) -> String {
-    match harm.finding.worst.deciding_reason() {
+    match find_reason(harm) {
         Some(reason) => format!("{}: {}", describe_effect(harm), brief(reason)),
         None => describe_effect(harm),
     }
