@@ -45,7 +45,13 @@ fn only_the_data_folder_of_a_known_store_counts() {
     let plain = json!({});
     let moved = |folder| json!({"env": [{"name": "PGDATA", "value": folder}]});
     let scratch = json!({"name": "arbiter-0", "mountPath": "/bitnami/mongodb", "subPath": "app"});
+    let flag = json!({"args": ["-c", "data_directory=/pg/d"]});
+    let run = |line| json!({"command": ["sh", "-c", line]});
     let stores = [
+        write_store("moved-by-flag", "shop/postgres:17", 1, &[(DATA, true), ("/pg", false)], &flag),
+        write_store("client", "shop/postgres:17", 1, &[(DATA, true)], &run("while true; do pg_dump; sleep 60; done")),
+        write_store("lost-command", "shop/mysql:8", 1, &[("/var/lib/mysql", true)], &run("exec mysqld")),
+        write_store("lost-script", "shop/mongodb:8", 1, &[("/bitnami/mongodb", true)], &run("/scripts/setup.sh")),
         write_store("lost-default", "shop/postgres:17", 1, &[(DATA, true), ("/backup", false)], &plain),
         write_store("lost-parent", "shop/mysql:8", 1, &[("/var/lib/", true)], &plain),
         write_store("lost-variable", "shop/orders-db:1", 1, &[("/pg", true)], &moved("/pg/data")),
@@ -71,9 +77,11 @@ fn only_the_data_folder_of_a_known_store_counts() {
         list_losses(&answer["verdict"]["findings"]),
         [
             "lost-by-name: outage",
+            "lost-command: outage",
             "lost-default: outage",
             "lost-flag: outage",
             "lost-parent: outage",
+            "lost-script: outage",
             "lost-variable: outage",
             "replicated: degraded"
         ]

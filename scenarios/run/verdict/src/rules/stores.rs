@@ -9,7 +9,7 @@ use serde::Deserialize;
 /// Where a store has its data. If a pod has several stores, the last of these places counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DataPlace<'a> {
-    /// A configuration file may have put it on a volume, or outside of the pod.
+    /// A configuration file or the command may have put it on a volume, or outside of the pod.
     Unknown,
     /// The file system or the memory of the container.
     Container,
@@ -133,7 +133,20 @@ fn locate_in_container<'a>(pod: &'a PodSpec, container: &'a Container, store: &S
             place = if store.is_cache { DataPlace::Cache(volume) } else { DataPlace::EmptyDir(volume) };
         }
     }
-    place
+
+    let is_doubtful = !is_certain && (names_path_on(container, &lasting) || runs_other_program(container, store));
+    if is_doubtful && matches!(place, DataPlace::EmptyDir(_)) { DataPlace::Unknown } else { place }
+}
+
+fn names_path_on(container: &Container, mounts: &[&VolumeMount]) -> bool {
+    let mut words = list_words(container).flat_map(|word| word.split(['=', ',', '"', '\'', ';']));
+    words.any(|word| word.starts_with('/') && mounts.iter().any(|mount| is_within(word, &mount.mount_path)))
+}
+
+/// A script file counts as the store, since many charts start it with one.
+fn runs_other_program(container: &Container, store: &Store) -> bool {
+    let may_start_store = |word: &str| word.contains(".sh") || store.programs.iter().any(|name| word.contains(name));
+    container.command.as_ref().is_some_and(|command| !command.is_empty()) && !list_words(container).any(may_start_store)
 }
 
 fn describe_volume<'a>(pod: &PodSpec, mount: &'a VolumeMount) -> DataVolume<'a> {
