@@ -153,6 +153,12 @@ cells:
     before: {web/spec/replicas: 1}
     after: {web/spec/template/spec/containers/0/readinessProbe/initialDelaySeconds: 120}
     options: --only node,drain
+  - name: a slow probe removes a cause, and makes the outage longer
+    before: {web/spec/replicas: 1, web/spec/template/spec/containers/0/readinessProbe: null}
+    after: {web/spec/template/spec/containers/0/readinessProbe: {tcpSocket: {port: 80}, periodSeconds: 60}}
+    options: --only node
+  - {name: fewer replicas share the requests, before: {web/spec/replicas: 6}, after: {web/spec/replicas: 2}, options: --only node}
+  - {name: more replicas share the requests, after: {web/spec/replicas: 6}, options: --only node}
 
 traded:
   - {name: Recreate for a rollout that hung on its disk, before: *disk, after: *recreate}

@@ -207,10 +207,10 @@ fn list_differences(check: &Check, is_brief: bool) -> Vec<Section> {
     add("A smaller harm in place of a greater one", Urgency::Answer, ITEMS, Content::Items(trades));
     let sides = Sides::compare(check, change);
     add(
-        "A longer recovery, which does not fail this check",
+        "A longer or larger harm, which does not fail this check",
         Urgency::Answer,
         ITEMS,
-        Content::Items(sides.list_delays()),
+        Content::Items(sides.list_greater_harms()),
     );
     let urgency = if is_brief { Urgency::Answer } else { Urgency::Caveat };
     add("Better", urgency, ITEMS, Content::Items(sides.list_improvements()));

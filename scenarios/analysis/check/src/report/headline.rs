@@ -1,5 +1,6 @@
 //! The verdict of a check in one sentence.
 
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 use simulation::number::counted;
@@ -31,7 +32,8 @@ pub(super) fn name_verdict(check: &Check) -> String {
         None => check.level.name().to_owned(),
         Some(change) if is_worse(change) => format!("worse: {}", check.level.name()),
         Some(change) if has_accepted_harm(change) => "accepted".to_owned(),
-        Some(change) if change.helps() || !Sides::compare(check, change).sooner.is_empty() => "better".to_owned(),
+        Some(change) if change.helps() || !Sides::compare(check, change).smaller.is_empty() => "better".to_owned(),
+        Some(change) if !Sides::compare(check, change).greater.is_empty() => "no new finding".to_owned(),
         Some(_) => "same".to_owned(),
     }
 }
@@ -122,19 +124,21 @@ fn describe_passing(check: &Check, change: &Comparison) -> String {
         return "Same: the change alters nothing that is simulated".to_owned();
     }
 
-    let Sides { sooner, later, .. } = Sides::compare(check, change);
+    let sides = Sides::compare(check, change);
+    let gains = sides.describe_harms(Ordering::Less);
+    let losses = sides.describe_harms(Ordering::Greater);
     let verdict = if !change.traded.is_empty() {
         let who = names(BTreeSet::from_iter(change.traded.iter().map(|one| &one.who)));
         format!("Better: the change trades a harm of {who} for a smaller one")
     } else if !change.repaired.is_empty() {
         format!("Better: with the change, all pods of {} get ready", names(&change.repaired))
-    } else if change.better.is_empty() && !sooner.is_empty() {
-        format!("Better: the change shortens the recovery of {}", names(sooner.keys()))
-    } else if change.better.is_empty() && !later.is_empty() {
-        format!("Same: no workload has a new finding in {}", name_tried_failures(check))
+    } else if change.better.is_empty() && !gains.is_empty() {
+        format!("Better: {}", gains.join(", and "))
+    } else if change.better.is_empty() && !losses.is_empty() {
+        format!("No new finding in {}", name_tried_failures(check))
     } else if change.better.is_empty() {
         format!("Same: no workload fares worse or better in {}", name_tried_failures(check))
-    } else if !later.is_empty() {
+    } else if !losses.is_empty() {
         format!("Better: the change helps {}", names(BTreeSet::from_iter(change.better.iter().map(|one| &one.who))))
     } else if check.survey.trials.iter().any(|one| one.failure.kind != Kind::Change) {
         format!("Better: {}", describe_effect(change))
@@ -143,10 +147,10 @@ fn describe_passing(check: &Check, change: &Comparison) -> String {
         format!("Better: {} in {}", describe_effect(change), name_tried_failures(check))
     };
     let has_note = |kind| check.notes.iter().any(|entry| entry.note.kind == kind);
-    let delay = format!("the recovery of {} takes longer", names(later.keys()));
+    let loss = losses.join(", and ");
     let limits = [
         (!check.survey.unanswered.is_empty(), "some failures have no answer"),
-        (!later.is_empty(), &delay),
+        (!losses.is_empty(), &loss),
         (has_note(NoteKind::Protection), "a protection is weaker"),
         (has_note(NoteKind::NotSimulated), "not all of the change is simulated"),
         (has_note(NoteKind::Assumed) || !check.new_labels.is_empty(), "the result rests on an assumption"),

@@ -150,7 +150,7 @@ fn describe_safety(check: &Check, change: &Comparison) -> Option<String> {
         || !change.accepted.is_empty()
         || !change.verdict.accepted.is_empty()
         || check.notes.iter().any(|entry| entry.note.kind == NoteKind::Protection)
-        || !Sides::compare(check, change).later.is_empty();
+        || !Sides::compare(check, change).greater.is_empty();
     let has_gap = check.coverage.not_judged.iter().any(|one| one.is_changed) || lacks_evidence(check);
     if has_harm || has_gap || change.is_empty || check.coverage.judged == 0 {
         return None;

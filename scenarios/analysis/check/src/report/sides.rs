@@ -1,12 +1,12 @@
 //! What a change improves or prolongs, shown as the cells of the table before and after it.
 //!
 //! The gate compares causes and levels, and no times. A reviewer also needs to know what remains once a cause is gone,
-//! and whether the same harm now takes much more or less time. Nothing here decides whether a check fails.
+//! and whether the same harm is now much greater or smaller. Nothing here decides whether a check fails.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
-use verdict::text::what;
+use verdict::text::{names, what};
 use verdict::{Finding, Subject};
 
 use super::blocks::{Cell, Item};
@@ -19,15 +19,19 @@ use crate::plan::Kind;
 /// Two times differ by chance unless they differ by both this time [s] and this share of the longer one.
 const CLEAR_SECONDS: f64 = 15.0;
 const CLEAR_SHARE: f64 = 0.1;
+/// The same for two shares of lost requests, which must also last `CLEAR_SECONDS`. [percentage points]
+const CLEAR_POINTS: u8 = 10;
 
 pub(super) struct Sides<'a> {
     check: &'a Check,
     change: &'a Comparison,
     before: Worst<'a>,
     after: Worst<'a>,
-    /// The changed workloads that recover clearly sooner, each with the kinds of failures in which it does.
-    pub sooner: BTreeMap<&'a Subject, BTreeSet<Kind>>,
-    pub later: BTreeMap<&'a Subject, BTreeSet<Kind>>,
+    /// The changed workloads with a clearly smaller time or share, each with the kinds of failures that show it.
+    pub smaller: BTreeMap<&'a Subject, BTreeSet<Kind>>,
+    pub greater: BTreeMap<&'a Subject, BTreeSet<Kind>>,
+    /// Those of them for which a time differs, and in which direction.
+    timed: BTreeSet<(&'a Subject, Ordering)>,
 }
 
 impl<'a> Sides<'a> {
@@ -36,21 +40,40 @@ impl<'a> Sides<'a> {
         let after = Worst::of(&check.survey);
         let listed = list_reported_harms(change);
 
-        let mut sooner = BTreeMap::<_, BTreeSet<_>>::new();
-        let mut later = sooner.clone();
+        let mut smaller = BTreeMap::<_, BTreeSet<_>>::new();
+        let mut greater = smaller.clone();
+        let mut timed = BTreeSet::new();
         for who in &check.touched.workloads {
             // The other trials look only for an outage, and their times are those of their own steps.
             for kind in Kind::ALL.into_iter().chain([Kind::Rollout]).filter(|kind| !listed.contains(&(who, *kind))) {
                 let Some((old, new)) = before.find(who, kind).zip(after.find(who, kind)) else { continue };
-                let list = match compare_times(new, old) {
-                    Ordering::Less if !check.breakage.unreachable.contains_key(who) => &mut sooner,
-                    Ordering::Greater => &mut later,
+                let by_time = compare_times(new, old);
+                let list = match by_time.then(compare_shares(new, old)) {
+                    Ordering::Less if !check.breakage.unreachable.contains_key(who) => &mut smaller,
+                    Ordering::Greater => &mut greater,
                     _ => continue,
                 };
                 list.entry(who).or_default().insert(kind);
+                timed.insert((who, by_time));
             }
         }
-        Sides { check, change, before, after, sooner, later }
+        Sides { check, change, before, after, smaller, greater, timed }
+    }
+
+    /// The clauses of a headline about the harms that are `Less` or `Greater` after the change.
+    pub fn describe_harms(&self, order: Ordering) -> Vec<String> {
+        let (all, size) = if order.is_lt() { (&self.smaller, "smaller") } else { (&self.greater, "larger") };
+        let (timed, others): (Vec<&Subject>, _) = all.keys().partition(|who| self.timed.contains(&(**who, order)));
+        let mut clauses = Vec::new();
+        if !timed.is_empty() && order.is_lt() {
+            clauses.push(format!("the change shortens the recovery of {}", names(timed)));
+        } else if !timed.is_empty() {
+            clauses.push(format!("the recovery of {} takes longer", names(timed)));
+        }
+        if !others.is_empty() {
+            clauses.push(format!("a {size} share of the requests to {} fails", names(others)));
+        }
+        clauses
     }
 
     /// One item for each workload. A trade is listed instead of its improvement, because it names the new harm too.
@@ -61,25 +84,30 @@ impl<'a> Sides<'a> {
             solved.entry(&one.who).or_default().push(one);
         }
 
-        let mut sooner = self.sooner.clone();
+        let mut smaller = self.smaller.clone();
         let mut items = Vec::new();
         for first in &self.change.better {
             let Some(own) = solved.remove(&first.who) else { continue };
-            let mut kinds = BTreeSet::from_iter(sooner.remove(&first.who).into_iter().flatten());
+            let mut kinds = BTreeSet::from_iter(smaller.remove(&first.who).into_iter().flatten());
             let mut lines = Vec::new();
             for one in own {
                 kinds.extend(&one.kinds);
                 lines.push(format!("before, {}; {}: {}", one.cause, one.question, what(&one.finding)));
             }
             // The finding is that of the base, where a renamed workload has its old name.
-            items.push(self.to_item([&first.finding.worst.who, &first.who], &kinds, lines));
+            let old_name = &first.finding.worst.who;
+            kinds.retain(|kind| match (self.after.find(&first.who, *kind), self.before.find(old_name, *kind)) {
+                (Some(new), Some(old)) => is_better(new, old),
+                _ => true,
+            });
+            items.push(self.to_item([old_name, &first.who], &kinds, lines));
         }
-        items.extend(sooner.iter().map(|(who, kinds)| self.describe_times(who, kinds)));
+        items.extend(smaller.iter().map(|(who, kinds)| self.describe_times(who, kinds)));
         items
     }
 
-    pub fn list_delays(&self) -> Vec<Item> {
-        self.later.iter().map(|(who, kinds)| self.describe_times(who, kinds)).collect()
+    pub fn list_greater_harms(&self) -> Vec<Item> {
+        self.greater.iter().map(|(who, kinds)| self.describe_times(who, kinds)).collect()
     }
 
     /// A reason that both sides share does not explain their difference.
@@ -104,10 +132,10 @@ impl<'a> Sides<'a> {
         };
         let level = match kinds.iter().filter_map(|kind| self.after.find(who, *kind)).map(|it| it.level).max() {
             Some(level) => level.name(),
-            None if kinds.iter().all(|kind| find_cells(*kind)[1].text == harm::FINE) => harm::FINE,
+            None if !kinds.is_empty() && kinds.iter().all(|kind| find_cells(*kind)[1].text == harm::FINE) => harm::FINE,
             None => "better",
         };
-        let title = format!("{who}: {}", words::nouns(kinds));
+        let title = if kinds.is_empty() { who.to_string() } else { format!("{who}: {}", words::nouns(kinds)) };
         let table = tables::compare_sides(kinds, false, find_cells);
         Item { level, title, lines, table, fixes: Vec::new(), pictures: Vec::new() }
     }
@@ -131,6 +159,29 @@ fn list_reported_harms(change: &Comparison) -> BTreeSet<(&Subject, Kind)> {
         all.extend(one.kinds.iter().map(|kind| (&one.who, *kind)));
     }
     all
+}
+
+/// A cause may be gone while another one leaves the cell as bad as it was.
+fn is_better(new: &Finding, old: &Finding) -> bool {
+    let by_loss = match (measure_cell(new), measure_cell(old)) {
+        (Some(new), Some(old)) => count_lost(new).total_cmp(&count_lost(old)),
+        _ if harm::to_cell(new).text == harm::to_cell(old).text => Ordering::Equal,
+        _ => Ordering::Less,
+    };
+    compare_times(new, old).then(compare_shares(new, old)).then(new.level.cmp(&old.level)).then(by_loss).is_lt()
+}
+
+fn count_lost((percent, seconds): (u8, f64)) -> f64 {
+    f64::from(percent) * seconds
+}
+
+/// `Equal` unless both cells show a share, those differ clearly, and the times do not make up for that.
+fn compare_shares(new: &Finding, old: &Finding) -> Ordering {
+    let Some((new, old)) = measure_cell(new).zip(measure_cell(old)) else { return Ordering::Equal };
+    let ((new_percent, new_time), (old_percent, old_time)) = (new, old);
+    let order = new_percent.cmp(&old_percent);
+    let is_clear = new_percent.abs_diff(old_percent) >= CLEAR_POINTS && new_time.min(old_time) >= CLEAR_SECONDS;
+    if is_clear && order == count_lost(new).total_cmp(&count_lost(old)) { order } else { Ordering::Equal }
 }
 
 /// `Equal` unless both cells show a time, and those differ clearly.
