@@ -32,8 +32,8 @@ pub(super) fn name_verdict(check: &Check) -> String {
         None => check.level.name().to_owned(),
         Some(change) if is_worse(change) => format!("worse: {}", check.level.name()),
         Some(change) if has_accepted_harm(change) => "accepted".to_owned(),
+        Some(change) if Sides::compare(check, change).has_only_greater_harms() => "no new finding".to_owned(),
         Some(change) if change.helps() || !Sides::compare(check, change).smaller.is_empty() => "better".to_owned(),
-        Some(change) if !Sides::compare(check, change).greater.is_empty() => "no new finding".to_owned(),
         Some(_) => "same".to_owned(),
     }
 }
@@ -134,7 +134,7 @@ fn describe_passing(check: &Check, change: &Comparison) -> String {
         format!("Better: with the change, all pods of {} get ready", names(&change.repaired))
     } else if change.better.is_empty() && !gains.is_empty() {
         format!("Better: {}", gains.join(", and "))
-    } else if change.better.is_empty() && !losses.is_empty() {
+    } else if sides.has_only_greater_harms() {
         format!("No new finding in {}", name_tried_failures(check))
     } else if change.better.is_empty() {
         format!("Same: no workload fares worse or better in {}", name_tried_failures(check))

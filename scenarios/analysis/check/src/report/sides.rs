@@ -89,21 +89,35 @@ impl<'a> Sides<'a> {
         for first in &self.change.better {
             let Some(own) = solved.remove(&first.who) else { continue };
             let mut kinds = BTreeSet::from_iter(smaller.remove(&first.who).into_iter().flatten());
-            let mut lines = Vec::new();
-            for one in own {
-                kinds.extend(&one.kinds);
-                lines.push(format!("before, {}; {}: {}", one.cause, one.question, what(&one.finding)));
-            }
             // The finding is that of the base, where a renamed workload has its old name.
             let old_name = &first.finding.worst.who;
-            kinds.retain(|kind| match (self.after.find(&first.who, *kind), self.before.find(old_name, *kind)) {
-                (Some(new), Some(old)) => is_better(new, old),
-                _ => true,
-            });
-            items.push(self.to_item([old_name, &first.who], &kinds, lines));
+            let has_improved = |kind: &&Kind| {
+                let cells = self.after.find(&first.who, **kind).zip(self.before.find(old_name, **kind));
+                cells.is_none_or(|(new, old)| is_better(new, old))
+            };
+            let mut lines = Vec::new();
+            for one in own {
+                let improved = Vec::from_iter(one.kinds.iter().filter(has_improved));
+                // The example may be from a failure that is left out.
+                if improved.len() == one.kinds.len() {
+                    lines.push(format!("before, {}; {}: {}", one.cause, one.question, what(&one.finding)));
+                } else {
+                    lines.push(format!("before, {}", one.cause));
+                }
+                kinds.extend(improved);
+            }
+            if !kinds.is_empty() || !self.greater.contains_key(&first.who) {
+                items.push(self.to_item([old_name, &first.who], &kinds, lines));
+            }
         }
         items.extend(smaller.iter().map(|(who, kinds)| self.describe_times(who, kinds)));
         items
+    }
+
+    /// Whether the report shows a greater harm, and nothing that is better.
+    pub fn has_only_greater_harms(&self) -> bool {
+        let has_other_gain = !self.change.traded.is_empty() || !self.change.repaired.is_empty();
+        !self.greater.is_empty() && !has_other_gain && self.list_improvements().is_empty()
     }
 
     pub fn list_greater_harms(&self) -> Vec<Item> {

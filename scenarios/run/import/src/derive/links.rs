@@ -176,7 +176,11 @@ impl<'a> Revisions<'a> {
             let shared = BTreeSet::from_iter(shared_claims(&all).into_iter().map(|claim| Manifest(claim).id()));
 
             for object in self.changed.iter().filter_map(|object| graph.find(*object)) {
-                let mounted = object.list_mounted_claims().filter(|claim| shared.contains(claim));
+                // New pods that do not mount a claim cannot share it with the old ones.
+                let kept =
+                    Vec::from_iter(self.after.find(object.id()).into_iter().flat_map(Manifest::list_mounted_claims));
+                let mounted =
+                    object.list_mounted_claims().filter(|claim| shared.contains(claim) && kept.contains(claim));
                 for claim in mounted.filter_map(|claim| graph.find(claim)) {
                     let Some(storage) = find_storage(claim) else { continue };
                     let text = format!(
