@@ -192,7 +192,8 @@ fn count_lost((percent, seconds): (u8, f64)) -> f64 {
 /// `Equal` unless both cells show a share, those differ clearly, and the times do not make up for that.
 fn compare_shares(new: &Finding, old: &Finding) -> Ordering {
     let Some((new, old)) = measure_cell(new).zip(measure_cell(old)) else { return Ordering::Equal };
-    let ((new_percent, new_time), (old_percent, old_time)) = (new, old);
+    let (new_percent, new_time) = new;
+    let (old_percent, old_time) = old;
     let order = new_percent.cmp(&old_percent);
     let is_clear = new_percent.abs_diff(old_percent) >= CLEAR_POINTS && new_time.min(old_time) >= CLEAR_SECONDS;
     if is_clear && order == count_lost(new).total_cmp(&count_lost(old)) { order } else { Ordering::Equal }
