@@ -66,7 +66,7 @@ pub(super) fn add_chain_of_record(log: &Log<'_>, story: Story, place: Place) -> 
     if waits.is_some() { Story { note: String::new(), ..story.with_waits(waits) } } else { story }
 }
 
-/// The story of the longest or last of some troubles, or of the one that the question chooses; `None` if there are none.
+/// The story of the longest or last of some troubles, unless the question chooses another; `None` if there are none.
 pub(super) fn choose_trouble(
     log: &Log<'_>,
     mut troubles: Vec<&Trouble>,

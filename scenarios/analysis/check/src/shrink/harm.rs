@@ -129,7 +129,7 @@ impl Harms {
         Ok(())
     }
 
-    /// Rules out a size at which luck decides whether a workload gets room. That today's pool is short too excuses
+    /// Rules out a size at which a race decides whether a workload gets room. That today's pool is short too excuses
     /// nothing, since each node less makes the odds worse.
     pub fn add_races(&mut self, today: &Side<'_>, smaller: &Side<'_>, pool: &Pool) {
         let session = smaller.fork.session();
