@@ -31,7 +31,10 @@ const SET_UP: Duration = Duration::from_secs(3_600);
 
 /// What the workloads of a saved cluster did.
 #[derive(Debug, Default)]
-pub struct Precedents {
+pub struct Precedents(Saved);
+
+#[derive(Debug, Default)]
+struct Saved {
     workloads: BTreeMap<Workload, Precedent>,
     addresses: BTreeSet<Ipv4Addr>,
 }
@@ -63,13 +66,13 @@ impl Precedents {
 
         let of_pods = objects.iter().filter_map(|object| object.as_pod()?.status.pod_ip);
         let of_nodes = objects.iter().filter_map(|object| object.as_node()?.status.internal_ip);
-        Precedents { workloads: all, addresses: of_pods.chain(of_nodes).collect() }
+        Precedents(Saved { workloads: all, addresses: of_pods.chain(of_nodes).collect() })
     }
 
     /// The addresses of the saved pods and nodes.
     #[doc(hidden)]
     pub fn addresses(&self) -> &BTreeSet<Ipv4Addr> {
-        &self.addresses
+        &self.0.addresses
     }
 
     /// Whether the pod's workload is in the saved cluster.
@@ -89,7 +92,7 @@ impl Precedents {
     }
 
     fn of_pod(&self, pod: &Pod) -> Option<&Precedent> {
-        if self.workloads.is_empty() { None } else { self.workloads.get(&Workload::of(&pod.meta)) }
+        if self.0.workloads.is_empty() { None } else { self.0.workloads.get(&Workload::of(&pod.meta)) }
     }
 }
 
