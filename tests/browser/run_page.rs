@@ -345,7 +345,9 @@ fn click_shows_the_answer_of_why(browser: &mut Browser, run: &Run) {
         }
         assert!(browser.text("document.querySelector('.spot[aria-pressed=true]').title").contains(title));
         let answer = browser.text(ANSWER);
-        assert!(answer.contains("node/worker-1 down") && printed.contains(answer.trim_end()), "{answer}\n{printed}");
+        // A bar has the chain of its own instant, and the script that of the end.
+        let timeless = answer.strip_prefix("At ").and_then(|rest| rest.split_once(", ")).map_or(&*answer, |it| it.1);
+        assert!(answer.contains("node/worker-1 down") && printed.contains(timeless.trim_end()), "{answer}\n{printed}");
     }
 
     let all = browser
