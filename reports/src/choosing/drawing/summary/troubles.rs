@@ -17,6 +17,9 @@ use crate::painting::meanings::Tone;
 use crate::reading::account::{FaultKind, Reason, RolloutState, Subject, Traffic};
 use crate::reading::history::state::State;
 
+/// The API server's message in the condition of a pod with scheduling gates. No scheduler has tried such a pod.
+const GATED: &str = "Scheduling is blocked due to non-empty scheduling gates";
+
 /// The troubles that reach into a period. Each keeps its own start.
 pub(in crate::choosing::drawing) fn list_troubles(facts: &Facts, period: Period) -> Vec<Trouble> {
     let mut reader = Reader { facts, end: period.1, troubles: Vec::new() };
@@ -266,6 +269,7 @@ fn list_reasons(workload: &Workload, (start, end): Period) -> BTreeSet<String> {
         let later = &waits[..waits.partition_point(|wait| wait.from < end)];
         let name = match reason {
             Reason::NotReady { reason, .. } => reason,
+            Reason::Unschedulable { message } if message == GATED => "SchedulingGated",
             Reason::Unschedulable { .. } | Reason::NoRoom { .. } | Reason::Volume { .. } => "Unschedulable",
             _ => continue,
         };
