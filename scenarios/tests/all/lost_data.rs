@@ -49,7 +49,20 @@ fn only_the_data_folder_of_a_known_store_counts() {
     let run = |line| json!({"command": ["sh", "-c", line]});
     let stores = [
         write_store("moved-by-flag", "shop/postgres:17", 1, &[(DATA, true), ("/pg", false)], &flag),
-        write_store("client", "shop/postgres:17", 1, &[(DATA, true)], &run("while true; do pg_dump; sleep 60; done")),
+        write_store(
+            "client",
+            "shop/postgres:17",
+            1,
+            &[(DATA, true)],
+            &run("while true; do pg_dump -h postgres; sleep 60; done"),
+        ),
+        write_store(
+            "dumps",
+            "shop/mysql:8",
+            1,
+            &[("/var/lib/mysql", true)],
+            &json!({"command": ["mysqldump", "mysql"]}),
+        ),
         write_store("lost-command", "shop/mysql:8", 1, &[("/var/lib/mysql", true)], &run("exec mysqld")),
         write_store("lost-script", "shop/mongodb:8", 1, &[("/bitnami/mongodb", true)], &run("/scripts/setup.sh")),
         write_store("lost-default", "shop/postgres:17", 1, &[(DATA, true), ("/backup", false)], &plain),
@@ -134,6 +147,11 @@ fn a_gate_fails_only_for_a_loss_that_the_base_did_not_have() {
     gate(&erased, &bare).ends(0).says("Same");
     gate(&erased.replace("postgres:", "pg:"), &erased).ends(0);
     gate(&kept, &format!("{bare}---\n{claim}\n")).ends(1).says("where it no longer mounts a volume");
+
+    // A mistyped path leaves the data in the container, unless the store is told of the new folder.
+    let write_moved = |more| write_store("db", "shop/postgres:17", 1, &[("/var/lib/postgres", false)], &more);
+    gate(&kept, &write_moved(json!({}))).ends(1).says("where it no longer mounts a volume");
+    gate(&kept, &write_moved(json!({"args": ["-c", "data_directory=/var/lib/postgres/data"]}))).ends(0);
 
     // A cache that had a claim was meant to keep its data.
     let write_cache = |is_empty_dir| write_store("db", "shop/redis:7", 1, &[("/data", is_empty_dir)], &json!({}));

@@ -9,7 +9,7 @@ use wavetank_engine::objects::{Kind, Pod};
 use super::inventory::Inventory;
 use super::judge::merged;
 use super::periods::spans_since;
-use super::stores::{DataPlace, DataVolume, locate_data};
+use super::stores::{DataPlace, DataVolume, has_only_moved_mount, locate_data};
 use super::{Effect, Finding, Reason, Subject};
 
 pub(super) fn find_lost_data(inventory: &Inventory) -> Vec<Finding> {
@@ -37,8 +37,8 @@ pub(super) fn find_lost_data(inventory: &Inventory) -> Vec<Finding> {
 
 /// A cache or a store without a volume has no finding, unless its earlier pods had their data on a lasting volume.
 fn find_removed_volume(inventory: &Inventory, who: &Subject) -> Option<Effect> {
-    let folder = list_earlier_pods(inventory, who).find_map(|pod| match locate_data(&pod.spec.api)? {
-        DataPlace::Lasting(volume) => Some(volume.folder),
+    let (earlier, folder) = list_earlier_pods(inventory, who).find_map(|pod| match locate_data(&pod.spec.api)? {
+        DataPlace::Lasting(volume) => Some((pod, volume.folder)),
         _ => None,
     })?;
     let mut volumes = Vec::new();
@@ -46,6 +46,9 @@ fn find_removed_volume(inventory: &Inventory, who: &Subject) -> Option<Effect> {
         match locate_data(&pod.spec.api) {
             Some(DataPlace::Container) => volumes.push(""),
             Some(DataPlace::Cache(volume)) => volumes.push(volume.name),
+            Some(DataPlace::Unknown) if has_only_moved_mount(&earlier.spec.api, &pod.spec.api, folder) => {
+                volumes.push("")
+            }
             _ => {}
         }
     }

@@ -81,6 +81,15 @@ pub fn has_lasting_data(pod: &PodSpec, folder: &str) -> bool {
         || lasting.any(|path| is_within(folder, path) || is_within(path, folder))
 }
 
+/// Whether a store's volume has moved away from its data `folder`, and nothing else can have told the store so.
+pub(super) fn has_only_moved_mount(old: &PodSpec, new: &PodSpec, folder: &str) -> bool {
+    let strip_mounts = |container: &Container| Container { volume_mounts: None, ..container.clone() };
+    let is_same_program = old.containers.iter().map(strip_mounts).eq(new.containers.iter().map(strip_mounts));
+    let has_file = new.volumes.iter().flatten().any(|volume| volume.config_map.is_some() || volume.secret.is_some());
+    let has_variables = new.containers.iter().any(|container| container.env_from.is_some());
+    is_same_program && !has_file && !has_variables && !has_lasting_data(new, folder)
+}
+
 /// `redis` of the image `example.com:5000/library/redis:7`, and `mssql` of `example.com/mssql/server`.
 pub fn name_program(image: &str) -> &str {
     let mut parts = image.rsplit('/').filter_map(|part| part.split([':', '@']).next());
@@ -143,10 +152,30 @@ fn names_path_on(container: &Container, mounts: &[&VolumeMount]) -> bool {
     words.any(|word| word.starts_with('/') && mounts.iter().any(|mount| is_within(word, &mount.mount_path)))
 }
 
-/// A script file counts as the store, since many charts start it with one.
+/// Only the first word of a command counts, because a client such as `pg_dump -h postgres` names the store too.
 fn runs_other_program(container: &Container, store: &Store) -> bool {
-    let may_start_store = |word: &str| word.contains(".sh") || store.programs.iter().any(|name| word.contains(name));
-    container.command.as_ref().is_some_and(|command| !command.is_empty()) && !list_words(container).any(may_start_store)
+    if container.command.as_ref().is_none_or(Vec::is_empty) {
+        return false;
+    }
+    let line = Vec::from_iter(container.command.iter().chain(&container.args).flatten().map(String::as_str)).join(" ");
+    for command in line.split([';', '&', '|', '\n']) {
+        let mut is_program = true;
+        for word in command.split_whitespace() {
+            if is_program && may_start_store(word.trim_matches(['"', '\'']), store) {
+                return false;
+            }
+            // As in `exec PROGRAM`, `tini -- PROGRAM`, `sh -ec PROGRAM` and `NAME=value PROGRAM`.
+            let is_flag_of_shell = word.starts_with('-') && word.ends_with('c');
+            is_program = matches!(word, "exec" | "--") || is_flag_of_shell || is_program && word.contains('=');
+        }
+    }
+    true
+}
+
+/// A script file counts as the store, since many charts start it with one.
+fn may_start_store(path: &str, store: &Store) -> bool {
+    let mut names = path.split('/').flat_map(|part| [part.trim_end_matches("-server"), part.trim_end_matches('d')]);
+    path.ends_with(".sh") || names.any(|name| find_store(name).is_some_and(|found| std::ptr::eq(found, store)))
 }
 
 fn describe_volume<'a>(pod: &PodSpec, mount: &'a VolumeMount) -> DataVolume<'a> {
