@@ -111,6 +111,7 @@ mod shown_outputs;
 mod shrinking;
 mod site_text;
 mod sleeping_controllers;
+mod snapshot_times;
 mod snapshots;
 mod spellings;
 mod stored_account;

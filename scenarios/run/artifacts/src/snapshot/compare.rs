@@ -278,15 +278,18 @@ fn of_subject(mut before: Vec<&Fact>, mut now: Vec<&Fact>, action: Option<&Entry
         now.retain(|fact| outcome::is_obstacle(fact));
     }
 
+    let when = action.map_or_else(|| "at the start".to_owned(), |action| format!("after {}", quoted(&title(action))));
+    let context = action.map(heading).unwrap_or_default();
     let removed = without(&before, &now);
     let added = without(&now, &before);
-    let subject = &added.first().or(removed.first())?.subject;
+    let Some(Fact { subject, .. }) = added.first().or(removed.first()) else {
+        return compare_times(&before, &now, &when, context);
+    };
     let what = match (removed.first(), added.first()) {
         (Some(old), Some(new)) => format!("{}; before: {}", new.text, old.text),
         (None, Some(new)) => format!("{}, unlike before", new.text),
         (old, None) => format!("no longer \"{}\"", old?.text),
     };
-    let when = action.map_or_else(|| "at the start".to_owned(), |action| format!("after {}", quoted(&title(action))));
 
     let explained = added.iter().filter(|fact| fact.cause.is_some()).min_by_key(|fact| fact.severity);
     let has_broken_link = added.iter().any(|fact| fact.severity == Severity::LostRequests && fact.is_outage);
@@ -296,8 +299,27 @@ fn of_subject(mut before: Vec<&Fact>, mut now: Vec<&Fact>, action: Option<&Entry
         sentence: format!("{subject} {when}: {what}"),
         cause: explained.and_then(|fact| fact.cause.clone()).or_else(|| remark(&before, &now)),
         lines: changed_lines(&lines(&removed), &lines(&added)),
-        context: action.map(heading).unwrap_or_default(),
+        context,
     })
+}
+
+/// Compares the times of a subject's lines, whose texts are the same in both runs.
+fn compare_times(before: &[&Fact], now: &[&Fact], when: &str, context: String) -> Option<Change> {
+    for (old, new) in paired(before, now, |fact| outcome::without_chance(&fact.text)) {
+        let Some((old, new)) = old.zip(new) else { continue };
+        let Some((stored, times)) = old.times.zip(new.times) else { continue };
+        let Some(change) = times.find_change(&stored, [old.displaced, new.displaced]) else { continue };
+
+        let cause = new.cause_of_time.as_ref().or(new.cause.as_ref());
+        return Some(Change {
+            rank: Rank::Outcome(Severity::Gap, new.service.is_some()),
+            sentence: format!("{} {when}: {}", new.subject, change.describe()),
+            cause: if change.is_longer() { cause.cloned() } else { None },
+            lines: changed_lines(&[old.line()], &[new.line()]),
+            context,
+        });
+    }
+    None
 }
 
 fn without<'a>(facts: &[&'a Fact], others: &[&Fact]) -> Vec<&'a Fact> {

@@ -2,7 +2,7 @@
 //! of the simulator.
 //!
 //! A snapshot has the steps of a script, each with its commands and its outcome. It leaves out what may change although
-//! the cluster did the same: times, generated values, placement. `docs/reference/snapshots.md` states the rules.
+//! the cluster did the same: exact times, generated values, placement. `docs/reference/snapshots.md` states the rules.
 //!
 //! * `of_run` – divides a run into steps; `outcome` – reads each from the account; `output`, `masks` – what commands
 //!   print.
@@ -25,6 +25,7 @@ mod output;
 mod report;
 mod step;
 mod text;
+mod times;
 mod version_1;
 mod version_2;
 
@@ -43,7 +44,7 @@ use self::text::{HEAD, ReadError};
 use crate::files;
 
 /// Version of the format, in the first line of the file.
-pub const VERSION: u32 = 3;
+pub const VERSION: u32 = 4;
 
 /// The stored results of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -197,10 +198,11 @@ pub fn script_of(path: &Path) -> Option<PathBuf> {
 fn parse(text: &str) -> Result<(Snapshot, u32), ReadError> {
     match text.lines().next().and_then(|line| line.trim_end().strip_prefix(HEAD)).ok_or(ReadError::NoSnapshot)? {
         "2" => Ok((version_2::text::read(text).map_err(ReadError::Version2)?, 2)),
-        "3" => {
-            let (made, steps) = text::read(text)?;
+        number @ ("3" | "4") => {
+            let version = if number == "3" { 3 } else { VERSION };
+            let (made, steps) = text::read(text, version)?;
             let commands = steps.iter().flat_map(Step::commands).cloned().collect();
-            Ok((Snapshot { made, commands, objects: None, steps: Some(steps) }, VERSION))
+            Ok((Snapshot { made, commands, objects: None, steps: Some(steps) }, version))
         }
         other => Err(ReadError::UnknownVersion(other.to_owned())),
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Command;
+use super::times::Times;
 
 /// Actions without a pause between them, and all that follows until the next action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,10 +43,16 @@ pub(super) struct Fact {
     pub text: String,
     /// The number of pods on drained or lost nodes, if the text depends on it. It is a matter of placement.
     pub displaced: usize,
+    /// `None` if the line has no trouble that could have a time, or if its file has a format without times.
+    pub times: Option<Times>,
     /// This field and the following ones are not stored.
     pub severity: Severity,
     /// With the names and numbers that would make the text unstable.
     pub cause: Option<String>,
+    /// What has made the trouble last as long as it did.
+    pub cause_of_time: Option<String>,
+    /// Whether the line is there only for its times.
+    pub is_routine: bool,
     /// Words of a text, each with the setting that explains why they have come or gone.
     pub remarks: Vec<(String, String)>,
     /// Whether an unrelated object in the manifests would have such a line.
@@ -85,17 +92,19 @@ impl Fact {
         Fact { subject: subject.to_string(), text: text.into(), ..Fact::default() }
     }
 
-    pub fn parse(line: &str) -> Option<Self> {
+    pub fn parse(line: &str, has_times: bool) -> Option<Self> {
         let (subject, text) = line.split_once(": ")?;
         let note = text.strip_suffix(" displaced]").and_then(|text| text.rsplit_once(" ["));
         let (text, displaced) = note.and_then(|(text, count)| Some((text, count.parse().ok()?))).unwrap_or((text, 0));
-        Some(Fact { displaced, ..Fact::new(subject, text) })
+        let (text, times) = Times::split_off(text);
+        Some(Fact { displaced, times: has_times.then_some(times), ..Fact::new(subject, text) })
     }
 
     pub fn line(&self) -> String {
+        let times = self.times.as_ref().map_or_else(String::new, Times::write);
         match self.displaced {
-            0 => format!("{}: {}", self.subject, self.text),
-            count => format!("{}: {} [{count} displaced]", self.subject, self.text),
+            0 => format!("{}: {}{times}", self.subject, self.text),
+            count => format!("{}: {}{times} [{count} displaced]", self.subject, self.text),
         }
     }
 }

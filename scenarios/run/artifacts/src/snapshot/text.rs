@@ -6,6 +6,7 @@ use super::step::{Entry, Fact, Step};
 use super::{Command, Exit, Made, VERSION, braces};
 
 pub(super) const HEAD: &str = "wavetank snapshot ";
+const FIRST_WITH_TIMES: u32 = 4;
 const RUNNING: &str = "still running";
 
 #[derive(Debug, thiserror::Error)]
@@ -51,8 +52,8 @@ fn of_entry(entry: &Entry) -> Vec<String> {
     title.lines().map(str::to_owned).chain(lines.iter().map(|line| format!("  {line}"))).chain(exit).collect()
 }
 
-/// Parses a text whose first line has the current version.
-pub(super) fn read(text: &str) -> Result<(Made, Vec<Step>), ReadError> {
+/// Parses a text of version 3 or later.
+pub(super) fn read(text: &str, version: u32) -> Result<(Made, Vec<Step>), ReadError> {
     let mut made = Made { settings: Some(Vec::new()), ..Made::default() };
     let mut steps: Vec<Step> = Vec::new();
     let mut blanks = 0;
@@ -66,7 +67,7 @@ pub(super) fn read(text: &str) -> Result<(Made, Vec<Step>), ReadError> {
         }
 
         let read = match steps.last_mut() {
-            Some(step) => read_line(line, blanks, step),
+            Some(step) => read_line(line, blanks, version, step),
             None => read_head(line, &mut made),
         };
         read.ok_or_else(|| ReadError::UnknownLine { number, line: line.to_owned() })?;
@@ -87,7 +88,7 @@ fn read_head(line: &str, made: &mut Made) -> Option<()> {
 }
 
 /// `blanks` is the number of blank lines before it.
-fn read_line(line: &str, blanks: usize, step: &mut Step) -> Option<()> {
+fn read_line(line: &str, blanks: usize, version: u32, step: &mut Step) -> Option<()> {
     let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
     let text = rest.to_owned();
     match (word, step.entries.last_mut()) {
@@ -97,7 +98,7 @@ fn read_line(line: &str, blanks: usize, step: &mut Step) -> Option<()> {
         ("$", _) => step.entries.push(Entry::Command(Command { line: text, exit: Exit::Code(0), output: Vec::new() })),
         ("=>", _) => {
             for line in braces::unfold(rest) {
-                step.facts.push(Fact::parse(&line)?);
+                step.facts.push(Fact::parse(&line, version >= FIRST_WITH_TIMES)?);
             }
         }
         (">", Some(Entry::Command(command))) => command.line.extend(["\n", rest]),

@@ -15,6 +15,29 @@ pub(super) struct Losses {
     pub counts: BTreeMap<(Occasion, LossReason), u64>,
     /// Whether a pod was stopped that had requests.
     pub has_stop: bool,
+    /// From the first to the last request of each batch that is not lost by chance.
+    periods: Vec<(Nanos, Nanos)>,
+}
+
+impl Losses {
+    /// How long requests were lost. A lone request stands for `interval`, the usual time between two.
+    pub fn measure_time(&self, interval: Nanos) -> Nanos {
+        let mut periods = self.periods.clone();
+        periods.sort_unstable();
+
+        // Requests arrive at random, so a slow stream has gaps of several intervals within one outage.
+        let calm = Traffic::CALM.max(5 * interval);
+        let mut time = 0;
+        let mut end = None;
+        for (from, to) in periods {
+            time += match end {
+                Some(end) if from < end + calm => to.saturating_sub(end),
+                _ => to - from + interval,
+            };
+            end = end.max(Some(to));
+        }
+        time
+    }
 }
 
 /// From chance to certainty.
@@ -57,6 +80,9 @@ impl Outcome<'_> {
                     None => (step - usize::from(is_late), Occasion::Other),
                 };
                 *steps[step].counts.entry((occasion, *reason)).or_default() += count;
+                if occasion == Occasion::Other {
+                    steps[step].periods.push((*from, *to));
+                }
             }
         }
         steps

@@ -84,7 +84,8 @@ impl Outcome<'_> {
     }
 
     fn restart(&self, workload: &Workload, restart: &Restart) -> Fact {
-        let remark = self.settings(&workload.subject).and_then(|settings| match restart.failed_probe() {
+        let settings = self.settings(&workload.subject).map(|settings| settings.select_container(&restart.container));
+        let remark = settings.and_then(|settings| match restart.failed_probe() {
             _ if is_out_of_memory(restart) => settings.of_containers("resources/limits/memory"),
             Some(probe) => settings.of_probe(probe),
             None => settings.of_containers("lifecycle/postStart").or_else(|| settings.of_containers("command")),

@@ -12,6 +12,8 @@ pub(super) struct Settings<'a> {
     world: &'a World,
     subject: Subject,
     workload: Value,
+    /// The only container whose fields are quoted.
+    container: Option<String>,
 }
 
 impl<'a> Settings<'a> {
@@ -19,7 +21,12 @@ impl<'a> Settings<'a> {
         let kinds = [Kind::Deployment, Kind::StatefulSet, Kind::DaemonSet, Kind::ReplicaSet, Kind::Job, Kind::Pod];
         let kind = kinds.into_iter().find(|kind| kind.name() == subject.kind)?;
         let workload = json::to_json(&*world.object(kind, &subject.key())?);
-        Some(Settings { world, subject: subject.clone(), workload })
+        Some(Settings { world, subject: subject.clone(), workload, container: None })
+    }
+
+    /// Leaves out the fields of all other containers. `name` may also be that of an init container.
+    pub fn select_container(self, name: &str) -> Self {
+        Settings { container: Some(name.to_owned()), ..self }
     }
 
     pub fn of_strategy(&self) -> Option<String> {
@@ -27,9 +34,17 @@ impl<'a> Settings<'a> {
         Some(format!("its strategy is {}", flow(spec.get("strategy").or(spec.get("updateStrategy"))?)))
     }
 
-    /// A field of the containers, such as `resources/requests`; `None` if none has it.
+    /// A field of the containers, such as `resources/requests`; `None` if none has it. If the pod has several
+    /// containers, each value has the name of its container.
     pub fn of_containers(&self, path: &str) -> Option<String> {
-        let values = Vec::from_iter(self.in_containers(path).map(flow));
+        let has_several = self.container.is_none() && self.list_containers().nth(1).is_some();
+        let mut values = Vec::new();
+        for container in self.list_containers() {
+            if let Some(value) = container.pointer(&format!("/{path}")) {
+                let place = if has_several { format!(" in {}", flow(&container["name"])) } else { String::new() };
+                values.push(format!("{}{place}", flow(value)));
+            }
+        }
         (!values.is_empty()).then(|| format!("{} is {}", path.replace('/', "."), values.join(" and ")))
     }
 
@@ -47,7 +62,7 @@ impl<'a> Settings<'a> {
     }
 
     pub fn has(&self, path: &str) -> bool {
-        self.in_containers(path).next().is_some()
+        self.of_containers(path).is_some()
     }
 
     /// What decides whether a pod that comes or goes loses requests.
@@ -60,21 +75,38 @@ impl<'a> Settings<'a> {
 
     /// What may hold pods back without a warning.
     pub fn of_delay(&self) -> Option<String> {
-        let quote = |spec: &Value, field: &str| Some(format!("{field} is {}", flow(spec.get(field)?)));
+        let all = self.list_delays();
+        (!all.is_empty()).then(|| format!("no pod reports a new error; {}", all.join(", ")))
+    }
+
+    /// What decides how long the replacement of a pod takes.
+    pub fn of_replacement(&self, is_on_lost_node: bool) -> Option<String> {
         let pod = &self.template()["spec"];
+        let mut all = self.list_delays();
+        all.extend(self.of_containers("lifecycle/preStop"));
+        all.extend(quote_field(pod, "terminationGracePeriodSeconds"));
+        if is_on_lost_node {
+            let by_default = "no toleration shortens the time for which a pod stays on a lost node";
+            all.insert(0, quote_field(pod, "tolerations").unwrap_or_else(|| by_default.to_owned()));
+        }
+        (!all.is_empty()).then(|| all.join("; "))
+    }
+
+    fn list_delays(&self) -> Vec<String> {
+        let pod = &self.template()["spec"];
+        let has_own_scheduler = pod["schedulerName"] != "default-scheduler";
         let all = [
-            quote(&self.workload["spec"], "paused"),
-            quote(&self.workload["spec"], "minReadySeconds"),
-            quote(&self.workload["spec"], "updateStrategy"),
-            quote(pod, "readinessGates"),
-            quote(pod, "schedulerName").filter(|_| pod["schedulerName"] != "default-scheduler"),
+            quote_field(&self.workload["spec"], "paused"),
+            quote_field(&self.workload["spec"], "minReadySeconds"),
+            quote_field(&self.workload["spec"], "updateStrategy"),
+            quote_field(pod, "readinessGates"),
+            if has_own_scheduler { quote_field(pod, "schedulerName") } else { None },
             self.of_init_containers(),
             self.of_containers("lifecycle/postStart"),
             self.of_containers("startupProbe/initialDelaySeconds"),
             self.of_containers("readinessProbe/initialDelaySeconds"),
         ];
-        let all = Vec::from_iter(all.into_iter().flatten());
-        (!all.is_empty()).then(|| format!("no pod reports a new error; {}", all.join(", ")))
+        all.into_iter().flatten().collect()
     }
 
     /// They often wait for a Service, which a policy may block.
@@ -113,10 +145,10 @@ impl<'a> Settings<'a> {
         self.workload["spec"].get("template").unwrap_or(&self.workload)
     }
 
-    fn in_containers(&self, path: &str) -> impl Iterator<Item = &Value> {
-        let pointer = format!("/{path}");
-        let containers = self.template()["spec"]["containers"].as_array().into_iter().flatten();
-        containers.filter_map(move |container| container.pointer(&pointer))
+    fn list_containers(&self) -> impl Iterator<Item = &Value> {
+        let lists: &[&str] = if self.container.is_some() { &["containers", "initContainers"] } else { &["containers"] };
+        let all = lists.iter().filter_map(|list| self.template()["spec"][list].as_array()).flatten();
+        all.filter(|container| self.container.as_ref().is_none_or(|name| container["name"] == *name))
     }
 
     /// The names and specs of the objects whose selector in `field` matches the pods.
@@ -133,6 +165,10 @@ impl<'a> Settings<'a> {
         let specs = near.map(|object| (object.meta().name.to_string(), json::to_json(object)["spec"].take()));
         specs.filter(|(_, spec)| selects(spec)).collect()
     }
+}
+
+fn quote_field(spec: &Value, field: &str) -> Option<String> {
+    Some(format!("{field} is {}", flow(spec.get(field)?)))
 }
 
 /// A value in the flow style of YAML, without the usual defaults of probes.

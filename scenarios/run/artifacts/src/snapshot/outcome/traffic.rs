@@ -1,4 +1,4 @@
-//! Whether a stream of requests has lost none, some or all of them in a step, and why.
+//! Whether a stream of requests has lost none, some or all of them in a step, for how long, and why.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -10,6 +10,7 @@ use super::settings::Settings;
 use super::spans::Span;
 use super::{Facts, Outcome, SECOND, with_remark, workloads};
 use crate::snapshot::step::{Fact, Severity};
+use crate::snapshot::times::{Times, Trouble};
 
 /// A stream that ends so soon after a step had only requests of that step under way.
 const IN_FLIGHT: Nanos = 7 * SECOND / 10;
@@ -17,6 +18,8 @@ const IN_FLIGHT: Nanos = 7 * SECOND / 10;
 const LASTING: Nanos = 25 * SECOND;
 /// Requests with a shorter timeout show as lost ones.
 const HANGING: Nanos = 7 * SECOND;
+/// One request of a slow stream stands for at most this time, which is within the tolerance of the comparison.
+const MAX_INTERVAL: Nanos = 10 * SECOND;
 
 const NONE_LOST: &str = "no request lost";
 /// Its time has losses, but they count for the earlier step that caused them.
@@ -55,9 +58,8 @@ impl Outcome<'_> {
         let mut facts = Facts::new();
         for traffic in self.account.traffic.iter().filter(|_| !self.steps.is_empty()) {
             let service = self.account.services.iter().find(|service| service.subject == traffic.service);
-            let end = traffic.lost.values().chain(&traffic.served).map(last_result).max().unwrap_or(0);
             let first = self.step_at(traffic.began.unwrap_or(0));
-            let last = self.step_at(end.saturating_sub(IN_FLIGHT)).max(first);
+            let last = self.step_at(find_end(traffic).saturating_sub(IN_FLIGHT)).max(first);
 
             let losses = self.losses(traffic, service, first, last);
             let of_step = |step: usize| Some((step, self.requests_in(traffic, service, step, &losses[step])?));
@@ -110,7 +112,15 @@ impl Outcome<'_> {
             fact.cause = Some(with_remark(sum, service.and_then(|service| self.remark(service, step, reason))));
         }
 
+        let mut times = Times::default();
+        times.set(Trouble::Losing, losses.measure_time(find_interval(traffic)));
+        fact.times = Some(times);
+
         let Some(service) = service else { return Some(fact) };
+        if times != Times::default() {
+            let disturbed = self.disturbed(service, step);
+            fact.cause_of_time = disturbed.and_then(|(workload, span)| self.explain_time(workload, span));
+        }
         fact.service = Some(service.subject.to_string());
         let is_at_stop = main.is_none_or(|(occasion, _)| occasion == Occasion::Stop);
         fact.displaced = self.displaced_behind(service, step);
@@ -166,6 +176,16 @@ impl Outcome<'_> {
 fn subject(traffic: &Traffic) -> String {
     let name = traffic.name.replace(|c: char| c.is_whitespace() || c.is_control() || "{}".contains(c), "-");
     format!("traffic/{name}")
+}
+
+/// The mean time between two requests.
+fn find_interval(traffic: &Traffic) -> Nanos {
+    let length = find_end(traffic).saturating_sub(traffic.began.unwrap_or(0));
+    traffic.sent.and_then(|sent| length.checked_div(sent)).map_or(0, |interval| interval.min(MAX_INTERVAL))
+}
+
+fn find_end(traffic: &Traffic) -> Nanos {
+    traffic.lost.values().chain(&traffic.served).map(last_result).max().unwrap_or(0)
 }
 
 fn last_result(batches: &Batches) -> Nanos {

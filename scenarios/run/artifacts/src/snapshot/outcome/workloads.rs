@@ -1,10 +1,12 @@
-//! The line of a workload: its rollout, its pods at the end of a step, and the fewest within it.
+//! The line of a workload: its rollout, its pods at the end of a step, the fewest within it, and how long pods
+//! were missing.
 
-use wavetank_reports::account::{Nanos, Reason, RolloutState, Workload};
+use wavetank_reports::account::{Nanos, Pods, Reason, RolloutState, Workload};
 
 use super::spans::{self, Span, is_settled, latest};
 use super::{Facts, Outcome, is_system, obstacles, with_remark};
 use crate::snapshot::step::{Fact, Severity};
+use crate::snapshot::times::{Times, Trouble};
 
 impl Outcome<'_> {
     pub(super) fn of_workloads(&self) -> Facts {
@@ -44,12 +46,15 @@ impl Outcome<'_> {
         let has_rollout = has_rollout(workload, span);
         let dip = dip(workload, span).filter(|_| !is_looping);
 
-        // A single pod on a drained node is always missing for a while, so the line would only show its placement.
-        let is_routine = is_system(&workload.subject) || desired == 1 && is_evicted(workload, span);
         let is_first = span.period.start == 0 && !is_system(&workload.subject);
         let has_changed = is_first || has_rollout || before.as_ref() != Some(&state);
         let is_helper = is_system(&workload.subject) && workload.subject.kind == "Pod" && is_settled;
-        if is_helper || !has_changed && (dip.is_none() || is_routine) {
+        // A single pod on a drained node is always missing for a while, so only the time is news.
+        let is_routine = !has_changed && desired == 1 && is_evicted(workload, span);
+        let times = if is_looping { None } else { measure_shortage(workload, span) };
+        let is_silent =
+            is_system(&workload.subject) || is_routine && (times.is_none() || workload.subject.is_per_node());
+        if is_helper || !has_changed && (dip.is_none() || is_silent) {
             return None;
         }
 
@@ -68,10 +73,15 @@ impl Outcome<'_> {
         fact.remarks = self.remarks(workload, span, dip.or(kept));
         fact.is_outage = dip == Some(0) && desired > 1;
         fact.cause = dip.and_then(|_| self.cause_of_dip(workload, span));
+        fact.is_routine = is_routine;
+        fact.times = times;
+        if times.is_some_and(|times| times != Times::default()) {
+            fact.cause_of_time = self.explain_time(workload, span);
+        }
         if !is_settled && fact.text != "running" || fact.text == "not completed" {
             fact.severity = Severity::MissingPods;
             fact.cause = fact.cause.or_else(|| self.settings(&workload.subject)?.of_delay());
-        } else if dip == Some(0) {
+        } else if dip == Some(0) && !is_routine {
             fact.severity = Severity::Gap;
         }
         Some(fact)
@@ -97,6 +107,16 @@ impl Outcome<'_> {
             remarks.extend(fewest.map(|fewest| format!("fewest {fewest}")).zip(settings.of_strategy()));
         }
         remarks
+    }
+
+    /// The longest wait of a pod, and the settings that delay the replacement of pods.
+    pub(super) fn explain_time(&self, workload: &Workload, span: &Span) -> Option<String> {
+        let is_on_lost_node = triggers(workload, span).any(|reason| matches!(reason, Reason::NodeLost { .. }));
+        let delays = self.settings(&workload.subject).and_then(|settings| settings.of_replacement(is_on_lost_node));
+        match obstacles::longest_wait(workload, span) {
+            Some(wait) => Some(with_remark(format!("the longest wait of a new pod: {wait}"), delays)),
+            None => delays,
+        }
     }
 
     pub(super) fn cause_of_dip(&self, workload: &Workload, span: &Span) -> Option<String> {
@@ -178,4 +198,33 @@ fn dip(workload: &Workload, span: &Span) -> Option<i64> {
     let losses = changes[first..].windows(2).filter(|pair| pair[1].1.available < pair[0].1.available);
     let below_desired = losses.map(|pair| pair[1].1).filter(|pods| pods.desired.is_none() || pods.is_short());
     below_desired.map(|pods| pods.available).min().filter(|fewest| *fewest < last.desired.unwrap_or(last.available))
+}
+
+/// How long pods were missing after a loss, which may have happened in an earlier step. A start and a scale-up are none.
+fn measure_shortage(workload: &Workload, span: &Span) -> Option<Times> {
+    let changes = workload.pods.changes_in(0..span.period.end);
+    if workload.subject.kind == "Job" || changes.last()?.1.desired.is_none() {
+        return None;
+    }
+    let earlier = &changes[..changes.partition_point(|(at, _)| *at <= span.period.start)];
+    let since = earlier.iter().rfind(|(_, pods)| !pods.is_short()).map_or(0, |(at, _)| *at);
+
+    let mut before: Option<&Pods> = None;
+    let mut has_lost = false;
+    let mut short = 0;
+    let mut down = 0;
+    for (period, pods) in workload.pods.during(since..span.period.end) {
+        has_lost = pods.is_short() && (has_lost || before.is_some_and(|before| pods.available < before.available));
+        before = Some(pods);
+        if has_lost {
+            let time = period.end.saturating_sub(period.start.max(span.period.start));
+            short += time;
+            down += if pods.available == 0 { time } else { 0 };
+        }
+    }
+
+    let mut times = Times::default();
+    times.set(Trouble::Short, short);
+    times.set(Trouble::Down, down);
+    Some(times)
 }

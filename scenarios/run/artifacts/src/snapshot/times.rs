@@ -1,0 +1,178 @@
+//! The rounded times of a snapshot, such as `down for ≈6m`, and the tolerance with which they are compared.
+//!
+//! Fixed classes of times would make each test flaky whose time is close to a border.
+
+use std::cmp::Ordering;
+
+use simulation::duration;
+use wavetank_reports::account::Nanos;
+
+/// Begins a time that is compared with the tolerance.
+pub(super) const ABOUT: &str = "≈";
+
+const SECOND: Nanos = 1_000_000_000;
+/// A shorter trouble gets no time.
+const SHORTEST: Nanos = 5 * SECOND;
+/// Two times differ if one is at least `FACTOR` times as long as the other, and also `MARGIN` longer.
+const FACTOR: Nanos = 2;
+const MARGIN: Nanos = 20 * SECOND;
+
+/// How long the troubles of one line of an outcome have lasted, rounded.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Times([Nanos; 3]);
+
+#[derive(Clone, Copy)]
+pub(super) enum Trouble {
+    /// A workload has fewer available pods than it should have.
+    Short,
+    /// A workload has no available pod.
+    Down,
+    /// A stream loses requests.
+    Losing,
+}
+
+/// One time of a line, in the snapshot and in the new run.
+pub(super) struct ChangedTime {
+    trouble: Trouble,
+    before: Nanos,
+    now: Nanos,
+}
+
+impl Times {
+    pub fn set(&mut self, trouble: Trouble, time: Nanos) {
+        self.0[trouble as usize] = if time < SHORTEST { 0 } else { round_time(time) };
+    }
+
+    /// Splits the times off the end of a stored line.
+    pub fn split_off(line: &str) -> (&str, Times) {
+        let mut text = line;
+        let mut times = Times::default();
+        for trouble in [Trouble::Losing, Trouble::Down, Trouble::Short] {
+            if let Some((rest, time)) = text.rsplit_once(&format!(", {} {ABOUT}", trouble.words()))
+                && let Ok(time) = duration::parse(time)
+            {
+                times.0[trouble as usize] = time;
+                text = rest;
+            }
+        }
+        times.0[Trouble::Short as usize] = times.get(Trouble::Short).max(times.get(Trouble::Down));
+        (text, times)
+    }
+
+    /// `, short for ≈6m, down for ≈1m`. A workload that is down is also short of pods, so equal times stand once.
+    pub fn write(&self) -> String {
+        let mut text = String::new();
+        for trouble in [Trouble::Short, Trouble::Down, Trouble::Losing] {
+            let is_implied = matches!(trouble, Trouble::Short) && self.get(trouble) == self.get(Trouble::Down);
+            if self.get(trouble) > 0 && !is_implied {
+                text += &format!(", {} {}", trouble.words(), write_time(self.get(trouble)));
+            }
+        }
+        text
+    }
+
+    /// The gravest trouble whose time differs from the stored one. Pods that are displaced one after the other add up
+    /// their times, so the time for each must differ too. `displaced` has their numbers, before and now.
+    pub fn find_change(&self, stored: &Times, displaced: [usize; 2]) -> Option<ChangedTime> {
+        let [old_pods, new_pods] = displaced.map(|count| count.max(1) as Nanos);
+        for trouble in [Trouble::Losing, Trouble::Down, Trouble::Short] {
+            let before = stored.get(trouble);
+            let now = self.get(trouble);
+            let order = compare_times(now, before);
+            let of_each = if old_pods == new_pods { order } else { compare_times(now / new_pods, before / old_pods) };
+            if order.is_ne() && order == of_each {
+                return Some(ChangedTime { trouble, before, now });
+            }
+        }
+        None
+    }
+
+    fn get(&self, trouble: Trouble) -> Nanos {
+        self.0[trouble as usize]
+    }
+}
+
+impl Trouble {
+    fn words(self) -> &'static str {
+        match self {
+            Trouble::Short => "short for",
+            Trouble::Down => "down for",
+            Trouble::Losing => "lost for",
+        }
+    }
+}
+
+impl ChangedTime {
+    pub fn is_longer(&self) -> bool {
+        self.now > self.before
+    }
+
+    /// `no pod is available for ≈4m; before: for ≈30s`
+    pub fn describe(&self) -> String {
+        let what = match self.trouble {
+            Trouble::Short => "pods are missing",
+            Trouble::Down => "no pod is available",
+            Trouble::Losing => "requests are lost",
+        };
+        let describe_time = |time| match time {
+            0 => format!("less than {}", duration::text(SHORTEST)),
+            _ => write_time(time),
+        };
+        format!("{what} for {}; before: for {}", describe_time(self.now), describe_time(self.before))
+    }
+}
+
+/// `Equal` if the two are within the tolerance.
+pub(super) fn compare_times(one: Nanos, other: Nanos) -> Ordering {
+    let shorter = one.min(other);
+    let differs = one.max(other) >= shorter.saturating_mul(FACTOR).max(shorter.saturating_add(MARGIN));
+    if differs { one.cmp(&other) } else { Ordering::Equal }
+}
+
+/// `≈25s`, `≈1m30s`, `≈6m`, `≈2h`
+pub(super) fn write_time(time: Nanos) -> String {
+    let text = duration::text(round_time(time));
+    format!("{ABOUT}{}", text.replace("m0s", "m").replace("h0m", "h"))
+}
+
+/// Coarse enough that most edits and seeds write the same file.
+fn round_time(time: Nanos) -> Nanos {
+    let seconds = match time / SECOND {
+        ..5 => 1,
+        5..60 => 5,
+        60..300 => 15,
+        300..3_600 => 60,
+        _ => 600,
+    };
+    let unit = seconds * SECOND;
+    time.saturating_add(unit / 2) / unit * unit
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_are_read_as_they_are_written() {
+        let mut written = Vec::new();
+        for (short, down) in [(4, 4), (28, 28), (350, 0), (350, 64), (7_300, 100)] {
+            let mut times = Times::default();
+            times.set(Trouble::Short, short * SECOND);
+            times.set(Trouble::Down, down * SECOND);
+            assert_eq!(Times::split_off(&format!("fewest 0{}", times.write())), ("fewest 0", times));
+            written.push(times.write());
+        }
+        let both = [", short for ≈6m, down for ≈1m", ", short for ≈2h, down for ≈1m45s"];
+        assert_eq!(written, ["", ", down for ≈30s", ", short for ≈6m", both[0], both[1]]);
+    }
+
+    #[test]
+    fn a_tripled_time_differs_despite_rounding_and_half_as_much_again_does_not() {
+        for seconds in 20..10_000 {
+            let compare = |percent: Nanos| {
+                compare_times(round_time(seconds * SECOND / 100 * percent), round_time(seconds * SECOND))
+            };
+            assert_eq!([compare(300), compare(150)], [Ordering::Greater, Ordering::Equal], "{seconds}");
+        }
+    }
+}
