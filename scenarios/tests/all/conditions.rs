@@ -47,6 +47,32 @@ fn a_failure_has_the_values_that_decided() {
 }
 
 #[test]
+fn a_failure_has_the_error_of_a_command_that_it_has_read() {
+    let script = r#"fn succeeds(command) { kubectl(command).code == 0 }
+        kubectl("create secret generic db --from-literal=password=correct-horse");
+        kubectl("set env deployment/web --from=secret/db");
+        wait("deployment/web", "rolled out");
+        let read = kubectl("exec deployment/web -- cat /etc/missing");
+        let is_read = read.code == 0;
+        expect(succeeds("exec deployment/web -- mkdir /a/b"), "in a function");
+        expect(is_read, "in a variable, and not the latest command");
+        expect(read.code == 0 || read.stdout.contains("x"), "read twice");
+        expect(read.stdout.split("\n").len() == 3, "computed from the output");
+        expect(!kubectl("get pod typo").stdout.is_empty(), "a method of the output");
+        expect(read.code == 1 && pods().len() == 9, "another part decides");
+        expect_eq(read.code, 0);
+        expect_match(read, #{ code: 0 });
+        expect_within("2s", || succeeds("get configmap late"), "a wait");
+        let job = start("exec deployment/web -- sh -c 'echo no luck; exit 3'");
+        job.wait();
+        expect(job.code == 0, "a job that prints its error to standard output");
+        expect("x" in read.stdout, "a search in the output");
+        expect(succeeds("exec deployment/web -- false"), "no error");
+        expect(succeeds("exec deployment/web -- sh -c 'cat /$PASSWORD'"), "a Secret");"#;
+    insta::assert_snapshot!(list_results("errors", script));
+}
+
+#[test]
 fn values_of_secrets_stay_hidden() {
     let script = r#"kubectl("create secret generic db --from-literal=password=correct-horse --from-literal=pin=7");
         kubectl("set env deployment/web --from=secret/db");

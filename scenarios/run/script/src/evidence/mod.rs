@@ -3,10 +3,11 @@
 //! The result of `lost == 0` carries the number of its [`Evidence`] in Rhai's tag, which follows a value through
 //! variables and calls. So a message has the comparison that decided, and never one that was merely the latest.
 //!
-//! * `code` – an expression as text; `missing` – errors that mean "not yet".
+//! * `code` – an expression as text; `missing` – errors that mean "not yet"; `commands` – errors of commands.
 //! * `secrets` – the Secrets of the run; `screen` – the values that stay hidden.
 
 pub(crate) mod code;
+pub(crate) mod commands;
 pub(crate) mod missing;
 pub(crate) mod screen;
 pub(crate) mod secrets;
@@ -18,6 +19,7 @@ use import::SecretMask;
 use rhai::{Array, Dynamic, ImmutableString, Map};
 use serde_json::Value;
 
+use self::commands::CommandErrors;
 use self::screen::Screen;
 use crate::convert::to_script;
 use crate::json_text;
@@ -29,7 +31,7 @@ pub(crate) type Tag = i32;
 #[cfg(not(target_pointer_width = "64"))]
 pub(crate) type Tag = i16;
 
-/// Between the tags that scripts may set themselves, and the tags of lists.
+/// Between the tags of failed commands and the tags of lists. Scripts may set lower ones themselves.
 const TAGS: std::ops::Range<Tag> = Tag::MAX / 4..Tag::MAX / 2;
 /// Older results lose their evidence, because the operands may be large.
 const MAX_KEPT: usize = 64;
@@ -51,23 +53,36 @@ pub(crate) enum Evidence {
     Flag { code: ImmutableString, result: bool },
     /// The item that has decided `all` or `some`. If all items have decided together, this is the first of `count`.
     Item { item: Dynamic, result: bool, count: usize, inner: Option<Arc<Evidence>> },
-    /// The parts of `&&` or `||`, if no single part has decided.
+    /// The last lines of a failed command whose result the condition has read.
+    CommandError(Vec<String>),
+    /// The parts of `&&` or `||`, if no single part has decided. Or one part with the errors of its commands.
     Parts(Vec<Arc<Evidence>>),
 }
 
 /// The evidence of the latest results.
 #[derive(Default)]
-pub(crate) struct RecentEvidence(VecDeque<(Tag, Arc<Evidence>)>);
+pub(crate) struct RecentEvidence {
+    results: VecDeque<(Tag, Arc<Evidence>)>,
+    pub errors: CommandErrors,
+}
 
 impl RecentEvidence {
     /// The result as a value of the script.
     pub fn attach(&mut self, result: bool, evidence: impl Into<Arc<Evidence>>) -> Dynamic {
-        let next = self.0.back().map(|(last, _)| last + 1);
-        let tag = next.filter(|tag| TAGS.contains(tag)).unwrap_or(TAGS.start);
-        if self.0.len() == MAX_KEPT {
-            self.0.pop_front();
+        let mut evidence = evidence.into();
+        if let Evidence::Comparison { operands, .. } | Evidence::Search { operands, .. } = &*evidence {
+            let errors = self.errors.list(operands);
+            if !errors.is_empty() {
+                evidence = Evidence::join([vec![evidence], errors].concat()).into();
+            }
         }
-        self.0.push_back((tag, evidence.into()));
+
+        let next = self.results.back().map(|(last, _)| last + 1);
+        let tag = next.filter(|tag| TAGS.contains(tag)).unwrap_or(TAGS.start);
+        if self.results.len() == MAX_KEPT {
+            self.results.pop_front();
+        }
+        self.results.push_back((tag, evidence));
 
         let mut value = Dynamic::from(result);
         value.set_tag(tag);
@@ -75,7 +90,7 @@ impl RecentEvidence {
     }
 
     pub fn find(&self, value: &Dynamic) -> Option<Arc<Evidence>> {
-        self.0.iter().rfind(|(tag, _)| *tag == value.tag()).map(|(_, evidence)| evidence.clone())
+        self.results.iter().rfind(|(tag, _)| *tag == value.tag()).map(|(_, evidence)| evidence.clone())
     }
 }
 
@@ -83,10 +98,13 @@ impl Evidence {
     /// A loop such as `ok = ok && …` must not nest its parts without end.
     pub fn join(parts: Vec<Arc<Evidence>>) -> Evidence {
         let mut flat = Vec::new();
-        for part in parts {
-            match &*part {
-                Evidence::Parts(inner) => flat.extend(inner.iter().cloned()),
-                _ => flat.push(part),
+        for part in &parts {
+            let inner = if let Evidence::Parts(inner) = &**part { inner } else { std::slice::from_ref(part) };
+            for one in inner {
+                // Several parts may have read the same command.
+                if !flat.iter().any(|known| Arc::ptr_eq(known, one)) {
+                    flat.push(one.clone());
+                }
             }
         }
         flat.truncate(MAX_ITEMS);
@@ -129,6 +147,11 @@ impl Evidence {
                 let why = inner.as_ref().map_or(format!("the closure is {result}"), |inner| inner.describe(screen));
                 let all = if *count > 1 { format!("{result} for all {count} items; ") } else { String::new() };
                 format!("{all}for {}, {why}", show(item))
+            }
+            Evidence::CommandError(lines) => {
+                // The cluster has returned these lines, so the script has not computed them.
+                let shown = Vec::from_iter(lines.iter().map(|line| shorten(&mask.hide(line))));
+                format!("the command failed: {}", shown.join(" … "))
             }
             Evidence::Parts(parts) => Vec::from_iter(parts.iter().map(|part| part.describe(screen))).join("; "),
         }

@@ -27,6 +27,8 @@ pub(crate) const COMPARE: &str = "(compare)";
 pub(crate) const JUNCTION: &str = "(junction)";
 /// Its input is the operand of `!`, and its state is the code of that operand.
 pub(crate) const NEGATION: &str = "(negation)";
+/// Its input is a chain that goes on after `.stdout`, and its state is an [`OutputUse`].
+pub(crate) const OUTPUT_USE: &str = "(output)";
 /// Its input is the expression of a statement.
 pub(crate) const STATEMENT: &str = "(statement)";
 /// Stands before a statement at the top level. Its state is the [`Uses`](crate::effects::freshness::Uses) of that.
@@ -42,6 +44,14 @@ pub(crate) struct Junction {
     /// The value of a part that ends the evaluation.
     pub decisive: bool,
     pub codes: Vec<ImmutableString>,
+}
+
+/// `answer.stdout.len()`
+#[derive(Clone)]
+pub(crate) struct OutputUse {
+    pub code: ImmutableString,
+    /// The variable that holds the result, unless the chain runs the command itself.
+    pub variable: Option<ImmutableString>,
 }
 
 /// Adds the hooks to the code of one file.
@@ -211,6 +221,14 @@ impl Rewriter {
         let (mut root, all) = chain::split(whole);
         self.rewrite(&mut root);
 
+        let position = root.start_position();
+        let is_output = |link: &Link| matches!(&link.content, Expr::Property(name, _) if name.2 == "stdout");
+        let uses_output = all.iter().rev().skip(1).any(is_output);
+        let variable = match &root {
+            Expr::Variable(variable, ..) if uses_output && is_output(&all[0]) => Some(variable.1.clone()),
+            _ => None,
+        };
+
         let mut links = Vec::new();
         for mut link in all {
             self.rewrite(&mut link.content);
@@ -221,7 +239,11 @@ impl Rewriter {
             }
             links.push(link);
         }
-        hook_read(root, links, purpose, code)
+        let chain = hook_read(root, links, purpose, code.clone());
+        if !uses_output {
+            return chain;
+        }
+        make_hook(OUTPUT_USE, vec![chain], Dynamic::from(OutputUse { code, variable }), position)
     }
 
     fn hook_junction(&self, parts: &mut [Expr], decisive: bool, position: Position) -> Expr {

@@ -101,7 +101,15 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
     });
     let of = host.clone();
     engine.register_get("code", move |handle: &mut Handle| {
-        ended(&of, handle.0).map_or(Dynamic::UNIT, |code| Dynamic::from(i64::from(code)))
+        let Some(code) = ended(&of, handle.0).map(i64::from) else { return Dynamic::UNIT };
+        let mut value = Dynamic::from(code);
+        let host = &mut *borrow(&of);
+        if let Some(process) = host.processes.get(&handle.0)
+            && let Some(tag) = host.evidence.errors.add(code, &process.stdout, &process.stderr)
+        {
+            value.set_tag(tag);
+        }
+        value
     });
 }
 

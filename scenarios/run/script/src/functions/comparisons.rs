@@ -39,7 +39,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         name: "expect_match",
         group: Group::Checks,
         signatures: &["expect_match(object, #{ … })", "expect_match(target, #{ … }, timeout)"],
-        summary: "Checks that an object has the given fields and values, like `assert` in the testing tool Chainsaw. \
+        summary: "Checks that an object has the given fields and values. \
             The object is a [target](#targets) such as `\"deployment/web\"`, or a value of the script. The expected \
             fields are a map or a YAML string. With a timeout, the simulation runs until the object matches. If the \
             check fails, the message names the first field that differs.\n\n\
@@ -47,7 +47,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
             * A field that the kind cannot have fails the check at once.\n\
             * An [omitted counter or flag](#fields-of-an-object) matches the value that it stands for.\n\
             * `()` means that the field must be missing.\n\
-            * Each item of a list that you give must match some item of the object's list.\n\
+            * Each item of a list that you give must match some item of the object's list, which may have further \
+            items. So `verbs: [\"get\"]` matches `[\"get\", \"delete\"]`. To compare a whole list, use \
+            [`expect_eq`](#expect_eq).\n\
             * `[]` means that the list must be empty.",
         example: "kubectl(\"scale deployment web --replicas=5\");\n\
             expect_match(\"deployment/web\", #{ status: #{ readyReplicas: 5, conditions: [#{ type: \"Available\" }] } }, \"1m\");",
@@ -138,8 +140,11 @@ fn expect_eq(call: &Call<'_>) -> Fallible<Dynamic> {
         2 => format!("the value is {expected}"),
         _ => one_line(&call.text(2, "message")?).to_string(),
     };
-    let remark = if is_equal { String::new() } else { format!(" (found {found}, expected {expected})") };
-    record(call, is_equal, &message, &remark)
+    if is_equal {
+        return record(call, true, &message, "");
+    }
+    let errors = borrow(call.host).describe_errors(&call.args[..2]);
+    record(call, false, &message, &format!(" (found {found}, expected {expected}{errors})"))
 }
 
 fn warn_of_missing_values(call: &Call<'_>) {
@@ -289,7 +294,7 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
     let remark = match (mismatch, timeout) {
         (None, 0) => String::new(),
         (None, _) => format!(" (after {waited})"),
-        (Some(mismatch), 0) => format!(" ({mismatch})"),
+        (Some(mismatch), 0) => format!(" ({mismatch}{})", borrow(call.host).describe_errors(&call.args[..1])),
         (Some(mismatch), _) => format!(" (not within {waited}: {mismatch})"),
     };
     record(call, is_decided, &message, &remark)

@@ -73,6 +73,7 @@ pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
     }
     if RETURN_RESULT.contains(&name) && value.is_map() {
         host.fields.types.tag(&mut value, Type::RESULT);
+        host.evidence.errors.tag_result(&mut value);
     }
     Ok(value)
 }

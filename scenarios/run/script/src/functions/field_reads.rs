@@ -5,14 +5,16 @@ use std::any::TypeId;
 use rhai::{Array, Dynamic, Engine, EvalContext, Expr, Expression, ImmutableString, Map, NativeCallContext, Position};
 use simulation::hints::is_slip;
 
-use super::logic::{run_junction, run_negation};
+use super::logic::{run_junction, run_negation, run_output_use};
 use crate::convert::to_script;
 use crate::effects::freshness::Uses;
 use crate::errors::{Fallible, Place, Problem};
 use crate::evidence::missing::report_missing;
 use crate::evidence::{Evidence, hide_in_literals};
 use crate::fields::comparison::{Comparison, Evaluation, compare};
-use crate::fields::rewrite::{BEGINNING, BODY, COMPARE, JUNCTION, NEGATION, OWNER, READ, STATEMENT, is_in_scope};
+use crate::fields::rewrite::{
+    BEGINNING, BODY, COMPARE, JUNCTION, NEGATION, OUTPUT_USE, OWNER, READ, STATEMENT, is_in_scope,
+};
 use crate::fields::types::Type;
 use crate::fields::{Doubt, Site};
 use crate::host::{Host, Shared, borrow};
@@ -53,10 +55,11 @@ enum Missing {
 
 /// Call it after `values::register`, whose functions know no cluster.
 pub(super) fn register(engine: &mut Engine, shared: &Shared) {
-    let hooks: [(&str, Hook); 7] = [
+    let hooks: [(&str, Hook); 8] = [
         (BEGINNING, run_beginning),
         (JUNCTION, run_junction),
         (NEGATION, run_negation),
+        (OUTPUT_USE, run_output_use),
         (STATEMENT, run_statement),
         (READ, run_read),
         (COMPARE, run_comparison),

@@ -1,12 +1,15 @@
 //! Runs `&&`, `||`, `!` and searches in text as Rhai does, and keeps the [evidence](crate::evidence) of their results.
 
+use std::any::TypeId;
 use std::sync::Arc;
 
-use rhai::{Dynamic, Engine, EvalAltResult, EvalContext, Expression, ImmutableString};
+use rhai::{Dynamic, Engine, EvalAltResult, EvalContext, Expression, FuncRegistration, ImmutableString};
+use rhai::{Module, NativeCallContext, RhaiFunc};
 
 use crate::errors::Fallible;
 use crate::evidence::Evidence;
-use crate::fields::rewrite::Junction;
+use crate::evidence::commands::CommandErrors;
+use crate::fields::rewrite::{Junction, OutputUse};
 use crate::host::{Shared, borrow};
 
 type Search = fn(&str, &str) -> bool;
@@ -17,14 +20,52 @@ pub(super) fn register_searches(engine: &mut Engine, shared: &Shared) {
         ("starts_with", |text, part| text.starts_with(part)),
         ("ends_with", |text, part| text.ends_with(part)),
     ];
+    let mut module = Module::new();
     for (method, search) in searches {
         let host = shared.clone();
-        engine.register_fn(method, move |text: ImmutableString, part: ImmutableString| {
+        // Only raw arguments have their tags. After `register_raw_fn`, Rhai would write the text back into its object.
+        let run = move |_: Option<NativeCallContext<'_>>, args: &mut [&mut Dynamic]| {
+            let operands = [args[0].flatten_clone(), args[1].flatten_clone()];
+            let [text, part] = operands.clone().map(Dynamic::cast::<ImmutableString>);
             let result = search(&text, &part);
-            let evidence = Evidence::Search { method, result, operands: [text.into(), part.into()] };
-            borrow(&host).evidence.attach(result, evidence)
-        });
+            Ok(borrow(&host).evidence.attach(result, Evidence::Search { method, result, operands }))
+        };
+        let function = RhaiFunc::Pure { func: Arc::new(run), has_context: false, is_pure: true, is_volatile: true };
+        FuncRegistration::new(method).set_into_module_raw(&mut module, [TypeId::of::<ImmutableString>(); 2], function);
     }
+    engine.register_global_module(module.into());
+}
+
+/// A method drops the tag of a failed command's output, so this passes the error on to the method's result.
+pub(super) fn run_output_use(
+    host: &Shared,
+    context: &mut EvalContext,
+    inputs: &[Expression],
+    state: &Dynamic,
+) -> Fallible<Dynamic> {
+    let usage = state.read_lock::<OutputUse>().expect("the hook holds the use of an output");
+    let known = borrow(host).evidence.errors.count();
+    let mut value = context.eval_expression_tree(&inputs[0])?.flatten();
+
+    let evidence = &mut borrow(host).evidence;
+    let tag = match &usage.variable {
+        Some(name) => context.scope().get(name).and_then(CommandErrors::find_tag),
+        None => evidence.errors.find_tag_since(known),
+    };
+    let Some(tag) = tag else { return Ok(value) };
+    let own = evidence.find(&value);
+    if own.is_none() && value.tag() != 0 {
+        return Ok(value);
+    }
+    if let Ok(result) = value.as_bool() {
+        let own = own.unwrap_or_else(|| Evidence::Flag { code: usage.code.clone(), result }.into());
+        let parts = [own].into_iter().chain(evidence.errors.get(tag)).collect();
+        return Ok(evidence.attach(result, Evidence::join(parts)));
+    }
+    if !value.is_unit() && !value.is_map() {
+        value.set_tag(tag);
+    }
+    Ok(value)
 }
 
 pub(super) fn run_junction(

@@ -56,6 +56,13 @@ impl Host {
         })
     }
 
+    /// The errors of the failed commands from which the values come, each after a semicolon.
+    pub fn describe_errors(&mut self, values: &[Dynamic]) -> String {
+        let mask = self.make_mask();
+        let errors = self.evidence.errors.list(values);
+        errors.iter().map(|error| format!("; {}", error.describe(self.secrets.make_screen(&mask)))).collect()
+    }
+
     /// `not within 30s`, followed by what was found.
     pub fn add_observation(&mut self, text: &str, observation: &Observation) -> String {
         self.describe(observation).map_or_else(|| text.to_owned(), |found| format!("{text}: {found}"))
