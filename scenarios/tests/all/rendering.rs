@@ -246,6 +246,26 @@ spec:
 
 #[test]
 #[ignore = "needs helm"]
+fn with_real_helm_a_script_runs_the_tests_of_a_chart() {
+    let folder = with_chart();
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: probe, annotations: {helm.sh/hook: test}}, \
+        spec: {restartPolicy: Never, containers: [{name: main, image: busybox, command: [echo, fine]}]}}";
+    folder.write("web/templates/tests/probe.yaml", pod);
+    let run = |options: &str, pod: &str| {
+        let script = format!(r#"cluster(); apply(render("web", {options})); wait("pod/{pod}", "Succeeded", "1m");"#);
+        folder.write("lab.rhai", &script);
+        folder.run("run lab.rhai --format transcript --allow-run helm")
+    };
+
+    run("#{ tests: true }", "probe").ends(0).says("deployment.apps/web created");
+    run("#{}", "probe").ends(2).prints_error("it is a test of the chart web").prints_error("`tests: true`");
+    assert!(!run("#{}", "other").ends(2).stderr.contains("tests: true"));
+    run("#{ test: true }", "probe").ends(2).prints_error("no option `test`").prints_error("`tests: true`");
+    run("#{ tests: 1 }", "probe").ends(2).prints_error("takes true or false");
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn with_real_helm_random_values_are_no_change() {
     let folder = with_chart();
     let rendered = |level: u8| {

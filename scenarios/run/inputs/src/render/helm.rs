@@ -52,6 +52,7 @@ pub(super) struct HelmCall {
     /// Whether `values` take the place of the chart's own `values.yaml`, as `valuesFiles` do for Flux.
     pub replaces_defaults: bool,
     pub skips_schema: bool,
+    pub has_tests: bool,
     /// Whether the real release gets values that the files lack: they are encrypted, or only in the cluster.
     pub has_unknown_values: bool,
 }
@@ -72,6 +73,7 @@ impl HelmCall {
             namespace: options.namespace.clone().unwrap_or_default(),
             flags: options.set.iter().map(|pair| format!("--set={pair}")).collect(),
             has_revisions: true,
+            has_tests: options.has_tests,
             ..HelmCall::default()
         };
         tree.depend_on(&serde_json::json!([release.name, release.namespace, release.flags]));
@@ -197,7 +199,11 @@ impl HelmCall {
     fn arguments(&self) -> Vec<String> {
         // Without a cluster helm knows no kinds, and charts that ask for one fall back to versions that are gone.
         let kinds = Kind::ALL.iter().chain(&Kind::EXTENSIONS).map(|it| format!("{}/{}", it.api_version(), it.name()));
-        let mut arguments = Vec::from(["template", "--skip-tests", "--include-crds"].map(str::to_owned));
+        let mut arguments = vec!["template".to_owned()];
+        if !self.has_tests {
+            arguments.push("--skip-tests".to_owned());
+        }
+        arguments.push("--include-crds".to_owned());
         arguments.push(format!("--kube-version={KUBERNETES}"));
         arguments.extend(kinds.map(|kind| format!("--api-versions={kind}")));
         arguments.push(format!("--namespace={}", or(&self.namespace, "default")));

@@ -99,7 +99,7 @@ pub fn one_in(folder: &Folder, paths: &[PathBuf], options: &Options) -> Result<R
 
 /// The objects of an installation, for a script that applies them with kubectl.
 pub fn for_script(folder: &Folder, path: &str, options: &Options) -> Result<Vec<serde_json::Value>, RenderError> {
-    all_for_script(folder, path, options).map(Rendered::into_installation)
+    all_for_script(folder, path, options).map(|rendered| rendered.into_installation(options.has_tests))
 }
 
 /// Manifests that a script has as text.

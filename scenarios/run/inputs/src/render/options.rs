@@ -23,6 +23,9 @@ pub struct Options {
     pub release: Option<String>,
     /// Of releases, and of all objects that have none.
     pub namespace: Option<String>,
+    /// Whether the chart's own tests, which `helm test` runs, are rendered too.
+    #[doc(hidden)]
+    pub has_tests: bool,
     /// For a change: the releases of the cluster to which it is applied.
     pub installed: InstalledReleases,
     /// The files of that cluster, if the change gets a verdict. What the real tool rejects is then a part of the
@@ -57,6 +60,7 @@ impl Options {
 
         for options in &mut listed {
             options.set.extend(own.set.iter().cloned());
+            options.has_tests = own.has_tests;
             options.release = own.release.clone().or(options.release.take());
             options.namespace = own.namespace.clone().or(options.namespace.take());
         }

@@ -251,11 +251,12 @@ impl Rendered {
     }
 
     /// The manifests that a first installation applies. Namespaces and CustomResourceDefinitions come first, missing
-    /// namespaces are added, and Helm hooks that do not run at installation are dropped.
-    pub(super) fn into_installation(self) -> Vec<Value> {
+    /// namespaces are added, and Helm hooks that do not run at installation are dropped, except for wanted tests.
+    pub(super) fn into_installation(self, has_tests: bool) -> Vec<Value> {
         let hook = |value: &Value| value["metadata"]["annotations"]["helm.sh/hook"].as_str().map(str::to_owned);
         let mut values: Vec<Value> = self.objects.into_iter().map(|object| object.value).collect();
-        values.retain(|value| hook(value).is_none_or(|occasions| occasions.contains("-install")));
+        let is_wanted = |occasions: String| occasions.contains("-install") || has_tests && occasions.contains("test");
+        values.retain(|value| hook(value).is_none_or(is_wanted));
 
         let mut missing: BTreeSet<&str> = values.iter().map(namespace).collect();
         for present in

@@ -11,6 +11,7 @@ use simulation::target::Selection;
 use wavetank_reports::history::wanted::WantedState;
 
 use super::portions::Portion;
+use super::render::advise_tests;
 use super::waiting::{find_old_pod, holds, is_met};
 use crate::errors::{Place, Problem};
 use crate::host::{FaultHandle, Host, Plan};
@@ -64,6 +65,11 @@ impl Timeout<'_> {
             if let Some(cause) = self.find_cause(session, found).filter(|cause| !cause.message.is_empty()) {
                 problem.message = format!("{}; {action}", cause.message);
             }
+            return problem;
+        }
+        if found.is_empty()
+            && let Some(problem) = self.target.name.as_ref().and_then(|name| advise_tests(host, name))
+        {
             return problem;
         }
         if let Some(problem) = self.blame_fault(host).or_else(|| self.find_cause(session, found)) {

@@ -84,6 +84,8 @@ pub(super) struct Host {
     pub checks: Checks,
     pub standing: Expectations,
     pub evidence: RecentEvidence,
+    /// The paths that `render` has been given, with their latest options.
+    pub rendered_without_tests: BTreeMap<String, inputs::render::Options>,
     pub secrets: KnownSecrets,
     /// The stack of conditions that are being evaluated, one nested in the other.
     attempts: Vec<Attempt>,
@@ -294,6 +296,7 @@ impl Host {
             checks: Checks::default(),
             standing: Expectations::default(),
             evidence: RecentEvidence::default(),
+            rendered_without_tests: BTreeMap::new(),
             secrets: KnownSecrets::default(),
             attempts: Vec::new(),
             is_waiting: false,
