@@ -164,6 +164,10 @@ fn a_missing_service_and_a_recorded_outage_are_pointed_out() {
     folder.run("new --tests-for web.yaml").ends(0).says("no Service to send requests to");
     let updated = folder.run("test tests/4-drain.rhai --update").ends(0);
     updated.says("1 written").prints_error("no pod of deployment/web was available");
+
+    let snapshot = folder.read("tests/4-drain.snapshot");
+    assert_eq!(snapshot.matches("kube-proxy").count(), 1, "{snapshot}");
+    assert!(snapshot.contains("a new node joins for each") && snapshot.contains("6 of 6 ready"), "{snapshot}");
 }
 
 #[test]

@@ -254,8 +254,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         group: Group::Faults,
         signatures: &["watch_delay(client, delay)"],
         summary: "Delays all watch events that a client of the API server receives, so that its view of the cluster is \
-            correct but out of date. The client is `kube-scheduler`, `kube-controller-manager` or a kubelet. Its \
-            requests and their responses are not delayed.",
+            correct but out of date. The client is `kube-scheduler`, `kube-controller-manager`, a kubelet, or \
+            `kube-proxy` for that of every node. Its requests and their responses are not delayed.",
         example: "watch_delay(\"kube-scheduler\", \"2s\");\n\
             run_for(\"10s\");",
         receiver: Receiver::Cluster,

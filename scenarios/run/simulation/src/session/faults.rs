@@ -148,6 +148,13 @@ impl Session {
 
     /// The API server's clients that have watches.
     fn watching(&self, name: &str) -> Result<Vec<Endpoint>, Diagnostic> {
+        if name == "kube-proxy" {
+            let nodes = self.world().setup().nodes.iter();
+            let proxies = Vec::from_iter(nodes.filter_map(|node| self.one(&format!("{name}/{}", node.name))));
+            if !proxies.is_empty() {
+                return Ok(proxies);
+            }
+        }
         let clients = find_endpoints(self, name)?;
         match clients.iter().any(|client| matches!(client, Endpoint::Etcd(_) | Endpoint::ApiServer(_))) {
             true => Err(Diagnostic::new(format!("`{name}` does not watch the API server"))

@@ -106,7 +106,7 @@ impl Session {
         (usize::from(number) < self.world().etcd().len()).then_some(number)
     }
 
-    fn one(&self, name: &str) -> Option<Endpoint> {
+    pub(super) fn one(&self, name: &str) -> Option<Endpoint> {
         let setup = self.world().setup();
         if let Some(process) = Process::control_plane(setup).find(|process| process.name(setup) == name) {
             return Some(process.endpoint());
