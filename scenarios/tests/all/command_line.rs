@@ -419,7 +419,7 @@ fn shells_get_completions_and_man_gets_a_page() {
 fn test_keeps_compares_and_shows_what_differs() {
     let folder = Folder::with_lab("test");
     folder.run("test .").ends(1).says("there is no snapshot lab.snapshot yet").says("--update");
-    folder.run("test . --update").ends(0).says("kept");
+    folder.run("test . --update").ends(0).says("wrote");
     assert_eq!(folder.files(), ["lab.rhai", "lab.snapshot"], "no temporary file");
     folder.run("test .").ends(0).says("1 passed, 0 failed");
     folder.run("test . --shuffle-ties 3").ends(0);

@@ -59,7 +59,7 @@ fn update_keeps_mode_link_and_line_ends_and_the_test_passes_then() {
     folder.write("sizes/c.snapshot", &folder.read("sizes/c.snapshot").replace('\n', "\r\n"));
     folder.run("test sizes").ends(0);
     folder.write("sizes/c.rhai", "cluster(#{ nodes: 1 }); shell(\"wc -l *\");");
-    folder.run("test sizes/c.rhai --update").ends(0).says("kept");
+    folder.run("test sizes/c.rhai --update").ends(0).says("wrote");
     assert!(folder.read("sizes/c.snapshot").split_inclusive('\n').all(|line| line.ends_with("\r\n")));
 }
 

@@ -50,7 +50,7 @@ fn a_command_that_fails_shows_unless_the_page_says_so() {
 
 #[track_caller]
 fn assert_is_updated_once(folder: &Folder, path: &str) {
-    for (flag, word) in [("--update", "kept "), ("--update", "ok   "), ("", "ok   ")] {
+    for (flag, word) in [("--update", "wrote "), ("--update", "ok   "), ("", "ok   ")] {
         folder.run(&format!("test {path} {flag}")).ends(0).says(word);
     }
 }

@@ -49,6 +49,34 @@ fn a_failure_has_its_cause_and_commands_that_work() {
 }
 
 #[test]
+fn a_difference_in_traffic_suggests_a_question_about_that_traffic() {
+    let script = r#"cluster(#{ nodes: 1 });
+        kubectl("create deployment till --image=nginx:1.25");
+        kubectl("expose deployment till --port=80");
+        wait("deployment/till", "Available");
+        run_for("5s");
+        traffic("service/till", #{ name: "buyers", rps: 5 });
+        run_for("5s");"#;
+    let folder = suite(&[("a.rhai", script)]);
+    folder.run("test a.rhai --update").ends(0).says("wrote a.rhai");
+    folder.write("a.rhai", &script.replace("--port=80", "--port=80 --target-port=81"));
+    folder.run("test a.rhai").ends(1).says("wavetank why traffic/buyers --run out");
+    folder.run("why traffic/buyers --run out/a-test").ends(0);
+}
+
+#[test]
+fn git_ignores_only_the_folders_that_a_failed_test_has_created() {
+    let folder = suite(&[("a.rhai", FAILS), ("b.rhai", FAILS), ("out/b-test/notes.txt", "mine")]);
+    folder.run("run a.rhai --format transcript").ends(1);
+    for _ in 0..2 {
+        folder.run("test .").ends(1);
+        let ignoring = Vec::from_iter(folder.files().into_iter().filter(|name| name.ends_with(".gitignore")));
+        assert_eq!(ignoring, ["out/a-test/.gitignore"]);
+    }
+    assert_eq!(folder.read("out/a-test/.gitignore"), "*\n");
+}
+
+#[test]
 fn files_of_a_run_are_not_found_as_tests() {
     let script = r#"cluster(#{ nodes: 1 });
         kubectl("run web --image=nginx:1.25");

@@ -28,7 +28,7 @@ impl Console {
     pub fn result(&self, outcome: &Outcome) {
         let (word, colour) = match outcome.result {
             Ok(Verdict::Passed | Verdict::PassedOld) => ("ok  ", "32"),
-            Ok(Verdict::Updated) => ("kept", "33"),
+            Ok(Verdict::Updated) => ("wrote", "33"),
             Err(_) => ("FAIL", "1;31"),
         };
         let word = if self.is_coloured { format!("\x1b[{colour}m{word}\x1b[0m") } else { word.to_owned() };

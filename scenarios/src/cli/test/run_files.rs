@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use artifacts::charts::Drawings;
 use artifacts::recipe::Recipe;
+use artifacts::writer::{self, Readers};
 use artifacts::{Format, Place, RUN, Written};
 use figures::chart_request::Source;
 use script::{Options, Run, Script};
@@ -61,17 +62,26 @@ pub(super) fn keep(script: &Script, options: &Options, run: &Run, outcome: &mut 
 fn write(place: &Place, script: &Script, run: &Run) -> Result<Written, CommandError> {
     place.check()?;
     let drawings = Drawings::of_script(script, &[])?;
-    Ok(artifacts::write(place, &FORMATS, run, script.stem(), &drawings)?)
+    // Only this folder is hidden from git: users may commit or publish the files of other commands in `out/`.
+    let folder = place.choose(&RUN);
+    let is_new = !folder.exists();
+    let written = artifacts::write(place, &FORMATS, run, script.stem(), &drawings)?;
+    if is_new {
+        // Without the file, the run is still saved.
+        let _ = writer::create(&folder.join(".gitignore"), "*\n", Readers::Usual);
+    }
+    Ok(written)
 }
 
-/// The arguments for a workload about which `why` has an answer: one that the failure names, or else one that lacks
-/// pods, or else the one that changed last.
+/// The arguments for a subject about which `why` has an answer: the traffic or workload that the failure names first,
+/// or else a workload that lacks pods, or else the one that changed last.
 fn object_to_ask_about(session: &Session, failure: &str) -> Option<String> {
-    let mut workloads = session.account().workloads;
+    let account = session.account();
+    // Of `deployment/web` and `deployment/web-api` at the same place, the text has the longer one.
+    let find_mention = |name: &str| failure.find(name).map(|at| (Reverse(at), name.len()));
+    let mut workloads = account.workloads;
     workloads.sort_by_cached_key(|workload| {
-        let name = workload.subject.to_string();
-        // Of `deployment/web` and `deployment/web-api` at the same place, the text has the longer one.
-        let mention = failure.find(&name).map(|at| (Reverse(at), name.len()));
+        let mention = find_mention(&workload.subject.to_string());
         let is_short = workload.pods.last().is_some_and(Pods::is_short);
         Reverse((mention, is_short, workload.pods.changes().last().map(|(at, _)| *at)))
     });
@@ -79,16 +89,25 @@ fn object_to_ask_about(session: &Session, failure: &str) -> Option<String> {
     let mut log = Log::new(Source::setup(session), Source::zero(session)).with_faults(session.known_faults());
     Source::each(session, &mut |record| log.take(record)).ok()?;
 
+    let has_answer = |object: &str, namespace: Option<&str>| {
+        Story::of(&log, &Question { object, namespace, state: None, nth: None, all: false }).is_ok()
+    };
+
+    let streams = account.traffic.iter().map(|traffic| format!("traffic/{}", traffic.name));
+    if let Some(stream) = streams.max_by_key(|stream| find_mention(stream))
+        && find_mention(&stream) > workloads.first().and_then(|first| find_mention(&first.subject.to_string()))
+        && has_answer(&stream, None)
+    {
+        return Some(word(&stream));
+    }
+
     workloads.iter().map(|workload| &workload.subject).find_map(|subject| {
         let object = format!("{}/{}", subject.kind.to_lowercase(), subject.name);
-        let has_answer = |namespace| {
-            Story::of(&log, &Question { object: &object, namespace, state: None, nth: None, all: false }).is_ok()
-        };
-        if !has_answer(Some(subject.namespace.as_str())) {
+        if !has_answer(&object, Some(subject.namespace.as_str())) {
             return None;
         }
 
-        if subject.namespace == "default" && has_answer(None) {
+        if subject.namespace == "default" && has_answer(&object, None) {
             return Some(word(&object));
         }
         Some(format!("{} -n {}", word(&object), word(&subject.namespace)))
