@@ -132,3 +132,16 @@ fn the_cause_of_a_restart_quotes_the_container_that_restarts() {
     let answer = explain_edit(&folder, &add_helpers("['false']"));
     assert!(answer.ends_with("the container side exits with code 1 and restarts; command is [false]"), "{answer}");
 }
+
+#[test]
+fn the_end_of_a_back_off_gets_no_time() {
+    let action = r#"
+        kubectl("create quota none --hard=pods=0");
+        traffic("service/web", #{ rps: 5 });
+        kubectl("delete pods --all");
+        run_for("2m");
+        kubectl("delete quota none")"#;
+    let (folder, outcome) = record_snapshot(&AT_NODE.replace("ACTION", action), &write_application(1, ""));
+    assert!(folder.read("t.snapshot").contains("0 of 1 available, fewest 0, down for ≈2m\n"));
+    assert!(outcome.contains("1 of 1 available") && !outcome.contains('≈'), "{outcome}");
+}

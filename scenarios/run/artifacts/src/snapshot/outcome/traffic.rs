@@ -117,7 +117,10 @@ impl Outcome<'_> {
         fact.times = Some(times);
 
         let Some(service) = service else { return Some(fact) };
-        if times != Times::default() {
+        let behind = self.behind(service, step);
+        if behind.iter().any(|(workload, span)| workloads::awaits_retry(workload, span)) {
+            fact.times = None;
+        } else if times != Times::default() {
             let disturbed = self.disturbed(service, step);
             fact.cause_of_time = disturbed.and_then(|(workload, span)| self.explain_time(workload, span));
         }

@@ -51,7 +51,7 @@ impl Outcome<'_> {
         let is_helper = is_system(&workload.subject) && workload.subject.kind == "Pod" && is_settled;
         // A single pod on a drained node is always missing for a while, so only the time is news.
         let is_routine = !has_changed && desired == 1 && is_evicted(workload, span);
-        let times = if is_looping { None } else { measure_shortage(workload, span) };
+        let times = if is_looping || awaits_retry(workload, span) { None } else { measure_shortage(workload, span) };
         let is_silent =
             is_system(&workload.subject) || is_routine && (times.is_none() || workload.subject.is_per_node());
         if is_helper || !has_changed && (dip.is_none() || is_silent) {
@@ -200,10 +200,19 @@ fn dip(workload: &Workload, span: &Span) -> Option<i64> {
     below_desired.map(|pods| pods.available).min().filter(|fewest| *fewest < last.desired.unwrap_or(last.available))
 }
 
+/// Whether pods are still stuck from an earlier step, and no rollout replaces them. After a repair, they wait for the
+/// end of a back-off that doubles, so chance decides whether that takes seconds or minutes.
+pub(super) fn awaits_retry(workload: &Workload, span: &Span) -> bool {
+    let Some(before) = span.period.start.checked_sub(1) else { return false };
+    let is_stuck = !is_settled(workload, before) && obstacles::is_stuck(workload, before);
+    (is_stuck || obstacles::is_flapping(workload, before)) && !has_rollout(workload, span)
+}
+
 /// How long pods were missing after a loss, which may have happened in an earlier step. A start and a scale-up are none.
 fn measure_shortage(workload: &Workload, span: &Span) -> Option<Times> {
     let changes = workload.pods.changes_in(0..span.period.end);
-    if workload.subject.kind == "Job" || changes.last()?.1.desired.is_none() {
+    let is_deleted = workload.rollout.at(span.last()).is_some_and(|rollout| rollout.state == RolloutState::Deleted);
+    if workload.subject.kind == "Job" || is_deleted || changes.last()?.1.desired.is_none() {
         return None;
     }
     let earlier = &changes[..changes.partition_point(|(at, _)| *at <= span.period.start)];
