@@ -112,6 +112,7 @@ mod shrinking;
 mod site_text;
 mod sleeping_controllers;
 mod snapshot_times;
+mod snapshot_values;
 mod snapshots;
 mod spellings;
 mod stored_account;

@@ -1,21 +1,31 @@
 //! What a script did, in order and with instants: a snapshot divides it into steps.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use figures::offers::Offers;
+use page::Generated;
 use simulation::session::Nanos;
 use wavetank_reports::canvas::Scene;
 
 use crate::effects::NoEffect;
+use crate::errors::Place;
 
 #[derive(Clone, Debug, Default)]
 pub struct Outline {
     pub parts: Vec<Part>,
-    /// The texts of the script and its modules. Like `inputs`, only if states are recorded.
+    /// The texts of the script and its modules. This field and the next six are filled only if states are recorded.
     pub sources: Vec<String>,
     /// The files that it has read.
     pub inputs: Vec<PathBuf>,
+    /// Where each of the run's commands is in the script.
+    pub command_places: Vec<Place>,
+    /// The indexes of the commands whose output the script reads.
+    pub read_commands: BTreeSet<usize>,
+    pub times: ScriptTimes,
+    pub generated: Generated,
+    /// The revision of etcd up to which `generated` has the values of objects.
+    pub recorded_revision: u64,
     /// What it has asked for in vain. The run's warnings have the same as text.
     pub no_effect: Vec<NoEffect>,
     /// The commands that the condition of a wait has run, by their indexes in the run's commands.
@@ -32,6 +42,17 @@ pub struct Outline {
     pub sections_without_offers: usize,
     /// Those errors, each with the heading of its section.
     pub offer_errors: Vec<String>,
+}
+
+/// The times that the script has been given.
+#[derive(Clone, Debug, Default)]
+pub struct ScriptTimes {
+    /// By `now()`.
+    pub texts: BTreeSet<String>,
+    /// By `seconds()`.
+    pub instants: BTreeSet<Nanos>,
+    /// By the reports of traffic and by the account.
+    pub measured: BTreeSet<Nanos>,
 }
 
 #[derive(Clone, Debug)]

@@ -36,6 +36,7 @@ use crate::plans::{Globals, Plans};
 use crate::script::Script;
 use crate::typed::Typed;
 use crate::values::{Cluster, Handle};
+use crate::reading::outputs;
 use crate::{project, standing, words};
 
 /// What a run has produced.
@@ -175,6 +176,7 @@ fn run_shared(shared: &Shared, script: &Script, kept: Kept<'_>) -> Run {
 
     if let Some(record) = inputs {
         run.outline.sources = imports::lock(&texts).values().cloned().collect();
+        run.outline.read_commands = outputs::find_read(&imports::lock(&texts), &run.outline.command_places);
         run.outline.inputs = record.inputs().into_values().map(|input| input.real).collect();
     }
     run
@@ -449,6 +451,7 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
         host.effects.warn(mistake.place, mistake.problem);
     }
     host.leave_fork();
+    host.conclude_generated();
     host.mask_steps();
     if reports.is_empty() && host.options.interrupt.signal().is_none() {
         standing::conclude(&mut host);

@@ -116,9 +116,12 @@ impl Check<'_> {
     fn compare_snapshot(&mut self, mut run: Run) -> Result<Verdict, Failure> {
         // The cluster runs on for the snapshot, which is incomplete after a signal.
         run.session.iter_mut().for_each(|session| session.set_interrupt(self.options.interrupt.clone()));
-        let new = Box::new(Snapshot::of(&mut run, &self.options));
+        let mut new = Box::new(Snapshot::of(&mut run, &self.options));
         let run = self.healthy(run)?;
         let stored = Snapshot::read(&self.test.path, &run);
+        if let Ok(Some(stored)) = &stored {
+            new.keep_outputs_of(&stored.snapshot);
+        }
 
         if self.update {
             // An unreadable snapshot, for example after a merge conflict, is replaced.

@@ -3,7 +3,6 @@
 use script::Run;
 
 use super::command_line;
-use super::masks::Masks;
 use super::outcome::Outcome;
 use super::report::{error_of, quoted, shortened};
 use super::step::Severity;
@@ -21,7 +20,7 @@ pub fn causes(run: &Run) -> Vec<String> {
         Some(format!("{} failed: {}", quoted(&failed.line), error_of(failed.error.as_ref()?.lines())?))
     });
 
-    let mut facts = Outcome::new(&account, &[0], end, Some(session.world())).facts(&Masks::default()).concat();
+    let mut facts = Outcome::new(&account, &[0], end, Some(session.world())).list_facts_without_record().concat();
     facts.retain(|fact| fact.severity < Severity::Normal);
     facts.sort_by_key(|fact| (fact.severity, fact.severity == Severity::LostRequests && !fact.is_outage));
     let sentences = facts.into_iter().map(|fact| match fact.cause {

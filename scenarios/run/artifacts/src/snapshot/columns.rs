@@ -31,6 +31,11 @@ pub(super) fn counted(mut lines: Vec<String>) -> Vec<String> {
     equal.collect()
 }
 
+/// A line without the number that [`counted`] has added.
+pub(super) fn remove_count(line: &str) -> &str {
+    line.rsplit_once("  (×").map_or(line, |(line, _)| line)
+}
+
 /// Whether a command prints changes continuously.
 pub(super) fn follows(command: &str) -> bool {
     let mut words = command.lines().next().unwrap_or_default().split_whitespace();

@@ -67,6 +67,16 @@ pub(super) fn applies(line: &str) -> bool {
     matches!(verb(line), "apply" | "create" | "replace" | "delete")
 }
 
+/// Whether its output has the counters of etcd, or metrics.
+pub(super) fn prints_counters(line: &str) -> bool {
+    ["etcdctl", "etcdutl", "/metrics", ":2379"].iter().any(|word| line.contains(word))
+}
+
+/// Whether it shows the ids of etcd's leases or members.
+pub(super) fn prints_etcd_ids(line: &str) -> bool {
+    line.contains("etcdctl") && line.split(' ').any(|word| matches!(word, "lease" | "member" | "endpoint" | "alarm"))
+}
+
 /// Whether it asks for an output format other than the usual table.
 pub(super) fn has_format(line: &str) -> bool {
     let mut words = line.split('|').next().unwrap_or_default().split_whitespace();

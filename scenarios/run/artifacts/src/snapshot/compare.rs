@@ -88,7 +88,7 @@ fn report(changes: Vec<Change>) -> Difference {
 }
 
 /// Pairs the items with equal keys, and between them those that take each other's place.
-fn paired<'a, T, K: Ord + std::hash::Hash>(
+pub(super) fn paired<'a, T, K: Ord + std::hash::Hash>(
     before: &'a [T],
     now: &'a [T],
     key: impl Fn(&T) -> K,
@@ -106,7 +106,7 @@ fn paired<'a, T, K: Ord + std::hash::Hash>(
 /// Commands and values, each with the number of its step.
 fn compared_entries(steps: &[Step]) -> Vec<(usize, &Entry)> {
     let all = steps.iter().enumerate().flat_map(|(index, step)| step.entries.iter().map(move |entry| (index, entry)));
-    all.filter(|(_, entry)| matches!(entry, Entry::Command(_) | Entry::Value { .. })).collect()
+    all.filter(|(_, entry)| entry.is_compared()).collect()
 }
 
 /// What a step is named after: the action that most likely has caused its outcome.
@@ -124,7 +124,7 @@ fn main_action(step: &Step) -> Option<&Entry> {
     step.entries.iter().filter(|entry| weight(entry).is_some()).min_by_key(|entry| weight(entry))
 }
 
-fn title(entry: &Entry) -> String {
+pub(super) fn title(entry: &Entry) -> String {
     match entry {
         Entry::Command(Command { line: text, .. })
         | Entry::Value { name: text, .. }
@@ -240,7 +240,18 @@ fn known_objects(steps: &[Step]) -> BTreeSet<String> {
     let described = BTreeSet::from_iter(facts.clone().map(object));
     let others =
         confirmations.filter_map(|line| output::confirmed(&line)).filter(|it| !described.contains(it.as_str()));
-    others.map(|object| in_any_namespace(&object)).chain(facts.map(|fact| fact.subject.clone())).collect()
+    let mut known = BTreeSet::from_iter(others.map(|object| in_any_namespace(&object)));
+
+    // A Service that selects the workload of its own name has no line, and no confirmation if the script reads them.
+    let lacks_confirmations =
+        steps.iter().flat_map(Step::commands).any(|it| command_line::applies(&it.line) && it.output.is_empty());
+    for fact in facts {
+        known.insert(fact.subject.clone());
+        if lacks_confirmations && command_line::is_workload(&fact.subject) {
+            known.extend(fact.subject.split_once('/').map(|(_, name)| format!("service/{name}")));
+        }
+    }
+    known
 }
 
 fn in_any_namespace(object: &str) -> String {

@@ -8,6 +8,7 @@
 //!   print.
 //! * `text` – the file format; `compare`, `report` – the differences between two snapshots; `added` – the part of
 //!   them that comes from a new workload.
+//! * `rewording`, `patterns` – match the masks of a stored snapshot with the values of a run.
 //! * `version_1`, `version_2` – older files, and the rules by which they are compared; `old_findings` – the same for
 //!   the findings of trials.
 
@@ -22,7 +23,9 @@ mod of_run;
 mod old_findings;
 mod outcome;
 mod output;
+mod patterns;
 mod report;
+mod rewording;
 mod step;
 mod text;
 mod times;
@@ -33,7 +36,6 @@ use std::path::{Path, PathBuf};
 
 use script::{Options, Run};
 pub use simulation::history::{History, ObjectHistories, Recorder, SETTLING, Subject};
-use simulation::session::Session;
 
 pub use self::causes::causes;
 pub use self::compare::excused;
@@ -96,7 +98,10 @@ impl Snapshot {
     /// [`Overrides::record_states`](simulation::session::Overrides::record_states). Runs the cluster for a while after
     /// the script, so that pending work finishes.
     pub fn of(run: &mut Run, options: &Options) -> Snapshot {
-        run.session.iter_mut().for_each(Session::settle);
+        if let Some(session) = &mut run.session {
+            session.settle();
+            run.outline.record_generated(session.world());
+        }
         let setup = run.session.as_ref().map(|session| session.world().setup());
         let mut settings: Vec<String> = Vec::new();
         for (name, value) in &options.settings {
@@ -134,6 +139,16 @@ impl Snapshot {
         Ok(old.map(|old| Stored { snapshot: old.reduce(run), version: 1, text: String::new() }))
     }
 
+    /// Adds the outputs that the script reads and that `stored` has, so that they go on being compared.
+    #[doc(hidden)]
+    pub fn keep_outputs_of(&mut self, stored: &Snapshot) {
+        let Some(steps) = &mut self.steps else { return };
+        match &stored.steps {
+            Some(before) => rewording::keep_outputs(before, steps),
+            None => rewording::keep_outputs_of_commands(&stored.commands, &self.commands, steps),
+        }
+    }
+
     /// Writes this snapshot beside the script, and removes files of the first version.
     pub fn write(&self, script: &Path) -> Result<(), String> {
         let path = file(script);
@@ -161,7 +176,8 @@ impl Snapshot {
 pub fn difference(before: &Snapshot, now: &Snapshot) -> Option<Difference> {
     let mut difference = match (&before.steps, &now.steps) {
         (Some(before), Some(now)) => {
-            let compare = |now: &Vec<Step>| compare::steps(before, &added::leave_out(before, now));
+            let compare =
+                |now: &Vec<Step>| compare::steps(before, &added::leave_out(before, &rewording::reword(before, now)));
             let older_form = now.last().and_then(|last| last.with_all_attempts.as_ref());
             let both = [now].into_iter().chain(older_form).map(compare);
             both.min_by_key(|it| (it.facts.len(), it.lines.len())).expect("there is at least one form")

@@ -1,20 +1,22 @@
 //! Divides a run into steps, and fills them with its commands, values and outcome.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
+use regex::Regex;
 use script::outline::{Attempted, Item};
-use script::{Options, Run, Typed};
+use script::{Options, Run};
 use simulation::session::Session;
 use wavetank_reports::account::Nanos;
 
 use super::command_line::{self, Effect};
-use super::masks::{self, Masks};
+use super::masks::{self, Masks, hide};
 use super::outcome::Outcome;
-use super::step::{Entry, Step};
+use super::step::{Entry, Original, Step};
 use super::{Command, Exit, output};
 
-/// A larger file is a saved cluster or a load, and not what a user has written. [bytes]
-const MAX_SOURCE: u64 = 8 << 20;
+/// The tag or digest in `kubectl set image`.
+static TAG: LazyLock<Regex> = LazyLock::new(|| masks::compile(r#"=(?:\S*/)?[^\s/:@]+[:@]([^\s/'"]+)"#));
 
 pub(super) fn steps(run: &Run, options: &Options) -> Vec<Step> {
     let mut steps = divide(run, options, &run.outline.attempts);
@@ -36,7 +38,7 @@ fn divide(run: &Run, options: &Options, attempts: &BTreeMap<usize, Attempted>) -
         if attempt == Some(&Attempted::Earlier) {
             continue;
         }
-        let entry = origins.entry(run, &part.item);
+        let (entry, original) = origins.entry(run, &part.item);
         if !part.is_in_copy {
             // The number of attempts must move no border.
             division.advance(if attempt.is_some() { Effect::Waits } else { effect(&entry) }, part.began, part.ended);
@@ -44,11 +46,14 @@ fn divide(run: &Run, options: &Options, attempts: &BTreeMap<usize, Attempted>) -
         let step = division.current();
         step.has_own_trial |= matches!(part.item, Item::OwnTrial(_));
         step.looked_up.extend(origins.find_looked_up(&entry));
+        if !matches!(entry, Entry::Mark(_)) {
+            step.originals.insert(step.entries.len(), original);
+        }
         step.entries.push(entry);
     }
 
     let world = run.session.as_ref().map(Session::world);
-    let facts = Outcome::new(&account, &division.starts, account.end, world).facts(&origins.masks);
+    let facts = Outcome::new(&account, &division.starts, account.end, world).facts(&|text| origins.masks.mark(text));
     let steps = division.steps.into_iter().zip(facts).map(|(step, facts)| Step { facts, ..step });
     let mut steps = Vec::from_iter(steps.filter(|step| *step != Step::default()));
     if let Some(last) = steps.last_mut() {
@@ -116,27 +121,21 @@ impl Division {
 }
 
 /// What the user has written, as opposed to what the script has looked up.
-struct Origins {
+struct Origins<'a> {
     /// With its modules and settings.
     script: String,
-    masks: Masks,
+    masks: Masks<'a>,
     /// The nodes that the script does not name.
     unnamed_nodes: BTreeSet<String>,
     /// The workloads that it names, as `deployment/web`.
     named_workloads: BTreeSet<String>,
 }
 
-impl Origins {
-    fn of<'a>(run: &Run, options: &Options, nodes: impl Iterator<Item = &'a String>) -> Self {
+impl<'a> Origins<'a> {
+    fn of<'b>(run: &'a Run, options: &Options, nodes: impl Iterator<Item = &'b String>) -> Self {
         let settings = options.settings.iter().map(|(_, value)| format!("\"{value}\""));
         let script = Vec::from_iter(run.outline.sources.iter().cloned().chain(settings)).join("\n");
-
-        let mut masks = Masks::default();
-        masks.add_source(&script);
-        if let Some(files) = run.session.as_ref().map(|session| session.files().unrecorded()) {
-            let texts = run.outline.inputs.iter().filter_map(|path| files.read_up_to(path, MAX_SOURCE).ok());
-            texts.for_each(|text| masks.add_source(&text));
-        }
+        let masks = Masks::of(run, &script);
 
         let code = script.lines().filter(|line| !line.trim_start().starts_with("//"));
         let named: BTreeSet<&str> = code.flat_map(|line| line.split(ends_name)).collect();
@@ -157,21 +156,23 @@ impl Origins {
         Some((command.line.clone(), subject))
     }
 
-    fn entry(&self, run: &Run, item: &Item) -> Entry {
+    fn entry(&self, run: &Run, item: &Item) -> (Entry, Original) {
         let one_line = |text: &str| output::plain(&script::words::one_line(text));
-        let value = |name: &str, text: &str| Entry::Value {
-            name: self.masks.identities(&one_line(name)),
-            lines: output::limited(text.lines().map(|line| self.masks.printed(&output::plain(line))).collect()),
+        let action = |title: String| (Entry::Action(hide(&title)), Original { title, ..Original::default() });
+        let value = |name: &str, text: &str| {
+            let lines = text.lines().map(|line| self.masks.mark_with_times(&output::plain(line))).collect();
+            let original = Original { title: self.masks.mark(&one_line(name)), lines, ..Original::default() };
+            (Entry::Value { name: hide(&original.title), lines: output::limited(original.hide_lines()) }, original)
         };
 
         match item {
-            Item::Mark(text) => Entry::Mark(self.masks.printed(&one_line(text))),
+            Item::Mark(text) => (Entry::Mark(hide(&self.masks.mark_with_times(&one_line(text)))), Original::default()),
             Item::Action(text) => {
                 let text = one_line(text.trim_start_matches(['↯', '⇉', ' ']));
-                Entry::Action(self.masks.printed(&self.without_nodes(&text, &text)))
+                action(self.masks.mark(&self.without_nodes(&text, &text)))
             }
-            Item::OwnTrial(name) => Entry::Action(format!("trial {}", self.masks.printed(&one_line(name)))),
-            Item::Command(index) => Entry::Command(self.command(&run.commands[*index])),
+            Item::OwnTrial(name) => action(format!("trial {}", self.masks.mark(&one_line(name)))),
+            Item::Command(index) => self.command(run, *index),
             Item::Value { name, text } => value(name, text),
             Item::Trace { target, index } => {
                 let recorder = run.session.as_ref().and_then(Session::recorder);
@@ -180,20 +181,30 @@ impl Origins {
         }
     }
 
-    fn command(&self, typed: &Typed) -> Command {
+    fn command(&self, run: &Run, index: usize) -> (Entry, Original) {
+        let typed = &run.commands[index];
         let line = command_line::without_job(&typed.line);
         let line = command_line::without_manifest(&line);
-        let output = output::kept(line, &typed.output, &self.masks);
 
-        let mut masked = self.masks.identities(&self.without_nodes(line, line));
+        let plain = Vec::from_iter(line.trim_end().lines().map(output::plain)).join("\n");
+        let mut title = self.masks.mark(&self.without_nodes(&plain, line));
         if line.contains("set image") {
-            masked = masks::image_tags(&masked, &self.script);
+            // A tag that the script has not written is derived from the manifests, and changes with each release.
+            let is_in_script =
+                |tag: &str| [format!(":{tag}"), format!("\"{tag}\"")].iter().any(|it| self.script.contains(it));
+            title = masks::mark_groups(&TAG, &title, &is_in_script);
         }
-        Command {
-            line: Vec::from_iter(masked.trim_end().lines().map(output::plain)).join("\n"),
+        let marked = output::mark(line, &typed.output, &self.masks);
+        let lines = marked.iter().map(|printed| self.without_nodes(printed.trim_end(), line)).collect();
+        let is_read = run.outline.read_commands.contains(&index);
+        let original = Original { title, lines, command: Some(index), is_read };
+
+        let command = Command {
+            line: hide(&original.title),
             exit: typed.code.map_or(Exit::Running, Exit::Code),
-            output: output.iter().map(|printed| self.without_nodes(printed.trim_end(), line)).collect(),
-        }
+            output: if is_read { Vec::new() } else { output::reduce(line, original.hide_lines()) },
+        };
+        (Entry::Command(command), original)
     }
 
     /// Masks the nodes that the script has looked up for an action, such as that of a pod.

@@ -12,13 +12,15 @@ use sha2::{Digest, Sha256};
 use super::braces;
 use super::columns::{Reader, counted, follows};
 use super::command_line::{self, Effect};
-use super::masks::{self, Masks, pattern};
+use super::masks::{Masks, VALUE, compile};
 
 /// Of further lines only a digest is kept.
-const MAX_LINES: usize = 300;
+pub(super) const MAX_LINES: usize = 300;
+/// Stands for an empty output that is compared although the script reads it.
+pub(super) const NO_OUTPUT: &str = "(no output)";
 
 static CONFIRMATION: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(concat!(
+    compile(concat!(
         r#"^([a-z][a-z0-9]*|daemon set)[a-z0-9.-]*(?:/([^ ]+)| "([^ "]+)") "#,
         "(?:created|configured|unchanged|applied|serverside-applied|replaced|restarted|scaled|labeled|annotated",
         "|image updated|env updated|rolled back|condition met|successfully rolled out",
@@ -27,24 +29,40 @@ static CONFIRMATION: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 static PROGRESS: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(concat!(
+    compile(concat!(
         r"^(?:[Ww]aiting for .*\.\.\.$|evicting pod |pod/[^ ]+ evicted|error when evicting .*will retry after",
         "|There are pending (?:pods|nodes) |Warning: (?:ignoring DaemonSet|deleting Pods))"
     ))
 });
 
-/// The lines to keep of the output of `command`.
-pub(super) fn kept(command: &str, output: &str, masks: &Masks) -> Vec<String> {
+/// The lines to keep of the output of `command`, with marks around their generated values.
+pub(super) fn mark(command: &str, output: &str, masks: &Masks<'_>) -> Vec<String> {
     let verb = command_line::verb(command);
-    let lines = output.lines().filter(|line| matches!(verb, "logs" | "exec" | "get") || !PROGRESS.is_match(line));
-    let mut lines = masked(command, lines, masks);
-    if verb == "drain" {
-        lines = lines.iter().filter_map(|line| of_drain(line)).collect();
-    }
+    let is_table = matches!(verb, "get" | "events") && !command_line::has_format(command);
+    let has_counters = command_line::prints_counters(command);
+    let confirms = command_line::effect(command) != Effect::Reads;
 
+    let mut reader = Reader::new(verb == "top", &str::to_owned);
+    let mut lines = Vec::new();
+    for line in output.lines().filter(|line| matches!(verb, "logs" | "exec" | "get") || !PROGRESS.is_match(line)) {
+        let line = reader.masked(&plain(line));
+        let line = if has_counters { masks.mark_with_counters(&line) } else { masks.mark(&line) };
+        lines.extend(match line {
+            line if verb == "drain" => of_drain(&line),
+            line if confirms && confirmed(&line).is_some() => Some(confirmation(&line)),
+            row if is_table => Some(as_back_off(&row)),
+            line => Some(line),
+        });
+    }
+    lines
+}
+
+/// Brings the masked lines of a command into the form in which they are stored.
+pub(super) fn reduce(command: &str, mut lines: Vec<String>) -> Vec<String> {
+    let verb = command_line::verb(command);
     let mut confirmations = BTreeSet::new();
     if command_line::effect(command) != Effect::Reads {
-        confirmations.extend(lines.extract_if(.., |line| confirmed(line).is_some()).map(|line| confirmation(&line)));
+        confirmations.extend(lines.extract_if(.., |line| confirmed(line).is_some()));
     }
 
     let mut seen = BTreeSet::new();
@@ -83,33 +101,18 @@ pub(super) fn limited(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
-fn masked<'a>(command: &str, lines: impl Iterator<Item = &'a str>, masks: &Masks) -> Vec<String> {
-    let verb = command_line::verb(command);
-    let is_table = matches!(verb, "get" | "events") && !command_line::has_format(command);
-    let may_lack_header = is_table && (command.contains('|') || command.contains("--no-headers") || follows(command));
-    let has_counters = ["etcdctl", "etcdutl", "/metrics", ":2379"].iter().any(|word| command.contains(word));
-    let mask = |cell: &str| {
-        let cell = masks.printed(cell);
-        let cell = if has_counters { masks::counters(&cell) } else { cell };
-        if may_lack_header { masks::ages(&cell) } else { cell }
-    };
-
-    let mut reader = Reader::new(verb == "top", &mask);
-    let line = |line: &str| match reader.masked(&plain(line)) {
-        row if is_table => as_back_off(&row),
-        line if verb == "describe" => masks::described(&line),
-        line => line,
-    };
-    lines.map(line).collect()
+/// The number of lines that a line with a digest stands for.
+pub(super) fn count_omitted(line: &str) -> Option<&str> {
+    Some(line.strip_prefix("… ")?.split_once(" more lines, digest ")?.0)
 }
 
-/// A failing pod alternates between its error and the back-off. The two masks are its restarts, if any, and its age.
+/// A failing pod alternates between its error and the back-off. Its restarts have a mark, unless there are none.
 fn as_back_off(row: &str) -> String {
     let mut row = row.replace("ErrImagePull  ", "ImagePullBackOff  ");
     for start in ["  ", "  Init:"] {
         for error in ["Error", "OOMKilled", "RunContainerError", "PostStartHookError"] {
             if row.contains(error) {
-                row = row.replace(&format!("{start}{error}  …  …"), &format!("{start}CrashLoopBackOff  …  …"));
+                row = row.replace(&format!("{start}{error}  {VALUE}"), &format!("{start}CrashLoopBackOff  {VALUE}"));
             }
         }
     }

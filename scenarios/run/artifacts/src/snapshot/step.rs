@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Command;
+use super::masks::hide;
 use super::times::Times;
 
 /// Actions without a pause between them, and all that follows until the next action.
@@ -13,6 +14,10 @@ pub struct Step {
     /// The command lines for a workload that the script does not name, each with that workload. This field and the
     /// following ones are not stored.
     pub(super) looked_up: BTreeMap<String, String>,
+    /// In a run: what the entries were made from, by their indexes. Marks have none.
+    pub(super) originals: BTreeMap<usize, Original>,
+    /// Whether it was read from a file of that version.
+    pub(super) is_of_version_3: bool,
     /// Whether a trial of the script's own hides its commands.
     pub(super) has_own_trial: bool,
     /// In the last step: the Services of the run, each with the workloads that it selects.
@@ -35,6 +40,17 @@ pub(super) enum Entry {
     },
 }
 
+/// The texts of an entry with [marks](super::masks) around their generated values.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Original {
+    pub title: String,
+    pub lines: Vec<String>,
+    /// The index in the run's commands.
+    pub command: Option<usize>,
+    /// Whether it is a command whose output the script reads. Its entry then has no output.
+    pub is_read: bool,
+}
+
 /// One line of an outcome.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Fact {
@@ -47,6 +63,9 @@ pub(super) struct Fact {
     pub times: Option<Times>,
     /// This field and the following ones are not stored.
     pub severity: Severity,
+    /// The subject and the text with marks around their generated values.
+    pub marked_subject: String,
+    pub marked_text: String,
     /// With the names and numbers that would make the text unstable.
     pub cause: Option<String>,
     /// What has made the trouble last as long as it did.
@@ -84,6 +103,18 @@ impl Step {
             Entry::Command(command) => Some(command),
             _ => None,
         })
+    }
+}
+
+impl Entry {
+    pub fn is_compared(&self) -> bool {
+        matches!(self, Entry::Command(_) | Entry::Value { .. })
+    }
+}
+
+impl Original {
+    pub fn hide_lines(&self) -> Vec<String> {
+        self.lines.iter().map(|line| hide(line)).collect()
     }
 }
 

@@ -63,7 +63,7 @@ pub(super) fn read(text: &str, version: u32) -> Result<(Made, Vec<Step>), ReadEr
             continue;
         }
         if blanks > 0 && !line.starts_with("  ") {
-            steps.push(Step::default());
+            steps.push(Step { is_of_version_3: version == 3, ..Step::default() });
         }
 
         let read = match steps.last_mut() {

@@ -22,6 +22,8 @@ static TIME_OR_DURATION: LazyLock<Regex> =
 static TIME_OF_DAY: LazyLock<Regex> =
     LazyLock::new(|| compile(r"(?:T|\b)(\d\d):(\d\d)(?::(\d\d))?(?:\.\d+)?(?: ?([+-])(\d\d):?(\d\d)| ([A-Z]{3,4}))?"));
 
+static WITHOUT_DATE: LazyLock<Regex> = LazyLock::new(|| compile(r"\b\d\d:\d\d:\d\d(?:\.\d+)?\b"));
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clock {
     /// The first and last time that the cluster's clock has shown. [s since 1970]
@@ -50,6 +52,7 @@ impl Clock {
 
     pub fn add_supplied(&mut self, text: &str) {
         self.supplied.extend(list_values(text));
+        self.supplied.extend(WITHOUT_DATE.find_iter(text).map(|found| found.as_str().to_owned()));
     }
 
     /// The places in a printed line that have a value of this clock.
@@ -62,6 +65,19 @@ impl Clock {
             let is_own = self.reported.contains(&value) || form == Form::Time && self.has_shown(&value);
             if is_own && !self.supplied.contains(&value) {
                 places.push((whole.range(), form));
+            }
+        }
+        places
+    }
+
+    /// The places of the times of day that the clock has shown, as in the log of a component.
+    pub fn find_times_of_day(&self, line: &str) -> Vec<Range<usize>> {
+        let Some((first, last)) = self.span else { return Vec::new() };
+        let mut places = Vec::new();
+        for found in WITHOUT_DATE.find_iter(line) {
+            let time = read_time(&format!("1970-01-01 {}", found.as_str()), 0).expect("the text has a date");
+            if (time.start() - first).rem_euclid(DAY) <= last - first && !self.supplied.contains(found.as_str()) {
+                places.push(found.range());
             }
         }
         places

@@ -34,9 +34,11 @@ pub enum Form {
     Node,
     /// The only node that the lesson has allowed.
     RequiredNode,
+    /// The token of a ServiceAccount, or a bootstrap token.
+    Token,
 }
 
-const FORMS: [Form; 13] = [
+const FORMS: [Form; 14] = [
     Form::NamePart,
     Form::Uid,
     Form::Id,
@@ -50,6 +52,7 @@ const FORMS: [Form; 13] = [
     Form::Text,
     Form::Node,
     Form::RequiredNode,
+    Form::Token,
 ];
 
 /// In a marked text, a generated value is between the mark of its form and [`END`]. Unicode reserves these code points
@@ -67,6 +70,7 @@ impl Form {
             Form::NamePart => format!(r"(?:{RANDOM}{{6,10}}|[0-9a-f]{{8,10}})(?:-[0-9a-z]{{5}})?\b|[0-9a-z]{{5}}\b"),
             Form::Uid => "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}".to_owned(),
             Form::Id => "[0-9a-z][0-9a-z.:/@_-]+".to_owned(),
+            Form::Token => r"[0-9A-Za-z_+/-]{6,}=*(?:\.[0-9A-Za-z_-]+)*".to_owned(),
             Form::Address => r"\b\d{1,3}(?:\.\d{1,3}){3}\b".to_owned(),
             Form::AddressAndPort => format!(r"(?:{}|\[::1\]):\d+", Form::Address.pattern()),
             Form::NodePort => r"\b3[0-2]\d{3}\b".to_owned(),

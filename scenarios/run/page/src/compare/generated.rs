@@ -1,4 +1,5 @@
-//! The values that a run has generated. Only where the run has printed such a value may a lesson show another.
+//! The values that a run has generated. Only where the run has printed such a value may a lesson show another,
+//! and only such a value is left out of a snapshot.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -13,6 +14,10 @@ pub struct Generated {
     lengths: BTreeSet<usize>,
     /// Words that are generated only behind a certain word: an age of `10m` is no CPU request of `10m`.
     readings: BTreeMap<String, BTreeMap<String, Form>>,
+    /// Values that are generated only behind the name of their field, such as `restartCount`.
+    fields: BTreeMap<&'static str, BTreeSet<String>>,
+    /// How the tokens begin that the cluster's key has signed.
+    token_header: Option<String>,
     clock: Clock,
     nodes: BTreeSet<String>,
     /// For the name of a pod, whether the lesson allows only one node for each pod that has had this name.
@@ -34,6 +39,15 @@ impl Generated {
     /// Adds a word that is generated behind the word `before`, or at the start of a line if that is empty.
     pub fn add_reading(&mut self, before: &str, word: &str, form: Form) {
         self.readings.entry(word.to_owned()).or_default().insert(before.to_owned(), form);
+    }
+
+    /// Adds a value that only a snapshot leaves out, and only behind the name of its field.
+    pub fn add_field(&mut self, name: &'static str, value: &str) {
+        self.fields.entry(name).or_default().insert(value.to_owned());
+    }
+
+    pub fn set_token_header(&mut self, header: &str) {
+        self.token_header = Some(header.to_owned());
     }
 
     /// Adds a time that the cluster's clock has shown, with all times between it and the others. [s since 1970]
@@ -104,6 +118,67 @@ impl Generated {
         marked + &line[end..]
     }
 
+    /// The places in a line that another run may fill differently. They may overlap.
+    pub fn find_varying(&self, line: &str) -> Vec<Range<usize>> {
+        let mut places = self.clock.find_times_of_day(line);
+        for (place, form) in self.clock.find_values(line).into_iter().chain(self.find_values(line)) {
+            // A text such as the kernel's version differs only in the cluster of a lesson's author.
+            if form != Form::Text {
+                let quotes = usize::from(line[place.clone()].starts_with('"'));
+                places.push(place.start + quotes..place.end - quotes);
+            }
+        }
+        places.extend(self.find_whole_readings(line));
+        places.extend(self.find_fields(line));
+        places
+    }
+
+    /// A reading of several words, such as `5 (34s ago)`, is one place.
+    fn find_whole_readings(&self, line: &str) -> Vec<Range<usize>> {
+        let mut places: Vec<Range<usize>> = Vec::new();
+        let mut before = "";
+        let mut start = 0;
+        for word in line.split([' ', '\t']) {
+            if self.readings.get(word).is_some_and(|forms| forms.contains_key(before)) {
+                match places.last_mut() {
+                    Some(last) if last.end + 1 == start => last.end = start + word.len(),
+                    _ => places.push(start..start + word.len()),
+                }
+            }
+            start += word.len() + 1;
+            if !word.is_empty() {
+                before = word;
+            }
+        }
+
+        // A parenthesis without its partner is no part of a reading.
+        let mut trimmed = Vec::new();
+        for place in places {
+            let text = &line[place.clone()];
+            match (text.find(" ("), text.ends_with(')')) {
+                (Some(at), false) => trimmed.extend([place.start..place.start + at, place.start + at + 2..place.end]),
+                (None, true) if !text.starts_with('(') => trimmed.push(place.start..place.end - 1),
+                _ => trimmed.push(place),
+            }
+        }
+        trimmed
+    }
+
+    fn find_fields(&self, line: &str) -> Vec<Range<usize>> {
+        let mut places = Vec::new();
+        for (name, values) in &self.fields {
+            for (at, _) in line.match_indices(name) {
+                let rest = line[at + name.len()..].trim_start_matches([' ', '"', ':']);
+                let is_next = |value: &&String| {
+                    rest.strip_prefix(value.as_str()).is_some_and(|after| !after.starts_with(char::is_alphanumeric))
+                };
+                let start = line.len() - rest.len();
+                places.extend(values.iter().rfind(is_next).map(|value| start..start + value.len()));
+            }
+        }
+        places
+    }
+
     fn find_readings(&self, line: &str) -> Vec<(Range<usize>, Form)> {
         let mut places = Vec::new();
         let mut before = "";
@@ -153,6 +228,9 @@ impl Generated {
 
     /// The length and form of the longest value with which a text begins.
     fn find_value_at(&self, text: &str) -> Option<(usize, Form)> {
+        if self.token_header.as_ref().is_some_and(|header| text.starts_with(header)) {
+            return Some((Form::Token.read_value(text)?.len(), Form::Token));
+        }
         self.lengths.range(..=text.len()).rev().find_map(|length| {
             let (value, rest) = text.split_at_checked(*length)?;
             if rest.starts_with(char::is_alphanumeric) { None } else { Some((*length, *self.values.get(value)?)) }

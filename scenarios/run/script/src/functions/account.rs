@@ -101,6 +101,9 @@ fn account(call: &Call<'_>) -> Fallible<Dynamic> {
     if call.args.is_empty() {
         add_allocation(&account.allocation, &mut result);
     }
+    let workloads = result.get("workloads").and_then(Value::as_object).into_iter().flat_map(|all| all.values());
+    let times = workloads.flat_map(|workload| [&workload["below_desired"], &workload["without_any"]]);
+    borrow(call.host).note_measured(times.filter_map(Value::as_f64));
     Ok(to_script(&result))
 }
 

@@ -316,7 +316,7 @@ pub(super) fn launch(call: &Call<'_>, line: CommandLine, background: bool) -> Fa
         Program::Etcdctl => session.start_etcdctl(Tool::Etcdctl, line.words, line.stdin, Vec::new()),
         Program::Etcdutl => session.start_etcdctl(Tool::Etcdutl, line.words, line.stdin, Vec::new()),
     };
-    host.begin_command(&shown, Some(process));
+    host.begin_command(&shown, Some(process), call.place());
     if background {
         host.jobs.push(process);
     }

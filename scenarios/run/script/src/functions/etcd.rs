@@ -299,7 +299,7 @@ fn curl(call: &Call<'_>) -> Fallible<Dynamic> {
     let mut host = borrow(call.host);
     host.session()?;
     host.say(Kind::Command, &format!("$ curl {shown}"))?;
-    host.begin_command(&format!("curl {shown}"), None);
+    host.begin_command(&format!("curl {shown}"), None, call.place());
     let mut exit = answer(host.session()?, &url);
     if silent {
         exit.stderr.clear();

@@ -20,7 +20,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["snapshot(name, value)"],
         summary: "Prints a value and adds it under a name to the script's [snapshot](snapshots.md), the stored result \
             with which `wavetank test` compares each run. The test fails when the value changes. The value is a \
-            string, a number, an array, a map or a Kubernetes object. Generated parts of the value are masked.",
+            string, a number, an array, a map or a Kubernetes object. Values that the run has generated are masked. \
+            A time from `now()` or `seconds()` is [compared with a tolerance](snapshots.md#values-and-traces). Use \
+            this function also to keep the output of a command that the script reads.",
         example: "snapshot(\"strategy\", get(\"deployment/web\").spec.strategy);",
         receiver: Receiver::Cluster,
         arity: 2..=2,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use inputs::files::UserFiles;
 use inputs::real_programs::ENDING;
 use rhai::Dynamic;
-use simulation::session::workstation::{Awaited, Desk, TerminalId, saved_pages};
+use simulation::session::workstation::{Awaited, CommandJournal, Desk, TerminalId, saved_pages};
 use simulation::session::{Nanos, ProcessId, Session};
 use simulation::transcript::Kind;
 use simulation::web::Repository;
@@ -148,6 +148,9 @@ pub(crate) fn open(call: &Call<'_>) -> Fallible<()> {
         let earlier = host.page.as_ref().map_or_else(Vec::new, |following| following.earlier.clone());
         let desk = read_desk(&mut host, &files, &earlier);
         set_up_machine(&mut host, &files, desk);
+        if host.has_snapshot() {
+            CommandJournal(host.session()?).keep();
+        }
     }
 
     let host = &mut *host;
@@ -241,7 +244,7 @@ pub(crate) fn type_in(call: &Call<'_>, at: TerminalId, text: &str) -> Fallible<P
     let shown = format!("{prompt}{text}");
     host.say(Kind::Command, &shown)?;
     let process = host.session()?.type_command(at, text);
-    host.begin_command(&shown, Some(process));
+    host.begin_command(&shown, Some(process), call.place());
     host.processes.entry(process).or_default().command = Some((text.to_owned(), call.place()));
     host.processes.entry(process).or_default().typed_at = Some(call.place());
     Ok(process)

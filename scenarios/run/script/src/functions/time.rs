@@ -129,12 +129,24 @@ fn at(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 fn now(call: &Call<'_>) -> Fallible<Dynamic> {
-    Ok(duration::text(borrow(call.host).session()?.now()).into())
+    let mut host = borrow(call.host);
+    let text = duration::text(host.session()?.now());
+    if let Some(times) = host.script_times() {
+        times.texts.insert(text.clone());
+    }
+    Ok(text.into())
 }
 
 fn seconds(call: &Call<'_>) -> Fallible<Dynamic> {
-    let nanoseconds = if call.args.is_empty() { borrow(call.host).session()?.now() } else { call.duration(0)? };
-    Ok((nanoseconds as f64 / 1e9).into())
+    if !call.args.is_empty() {
+        return Ok((call.duration(0)? as f64 / 1e9).into());
+    }
+    let mut host = borrow(call.host);
+    let now = host.session()?.now();
+    if let Some(times) = host.script_times() {
+        times.instants.insert(now);
+    }
+    Ok((now as f64 / 1e9).into())
 }
 
 /// The first argument as a time that is not in the past.

@@ -236,7 +236,13 @@ fn traffic_report(call: &Call<'_>) -> Fallible<Dynamic> {
     }
     put("worst_gap", seconds(flow.gap.map(|gap| gap.lasted)));
     put("worst_gap_at", seconds(flow.gap.map(|gap| gap.from.since(zero))));
+    let mut times = Vec::new();
+    for window in windows.iter().filter_map(Dynamic::read_lock::<Map>) {
+        times.extend([window["at"].clone(), window["lasted"].clone()]);
+    }
     put("windows", Dynamic::from(windows));
+    times.extend([report["worst_gap"].clone(), report["worst_gap_at"].clone()]);
+    host.note_measured(times.iter().filter_map(|time| time.as_float().ok()));
     Ok(Dynamic::from(report))
 }
 

@@ -8,6 +8,7 @@
 //! * `attempts` – commands that a wait repeats; `observations` – what a condition has found.
 //! * `first_failure` – stops the script for the shell; `experiments` – ends a run that leaves steps out.
 //! * `page_forks` – the parts of a lesson that run in a fork; `clusters` – the clusters that a command has deleted.
+//! * `generated` – the values that a snapshot leaves out.
 //! * `text` – the file with the current call; `standstill` – stops loops that wait without letting time pass.
 
 mod attempts;
@@ -17,6 +18,7 @@ mod effects;
 pub(super) mod expectations;
 mod experiments;
 pub(super) mod first_failure;
+mod generated;
 mod notices;
 pub(super) mod observations;
 mod offers;
@@ -169,6 +171,7 @@ pub(super) struct Aside {
     jobs: Vec<ProcessId>,
     standing: Expectations,
     unreported: Vec<(Place, Problem)>,
+    recorded_revision: u64,
 }
 
 /// Something scheduled for an instant.
@@ -352,6 +355,7 @@ impl Host {
         std::mem::swap(&mut self.jobs, &mut aside.jobs);
         std::mem::swap(&mut self.standing, &mut aside.standing);
         std::mem::swap(&mut self.unreported, &mut aside.unreported);
+        std::mem::swap(&mut self.outline.recorded_revision, &mut aside.recorded_revision);
     }
 
     /// Schedules a plan; those for the same instant are carried out in the order of the calls. Consecutive ends of
@@ -406,8 +410,12 @@ impl Host {
         self.outline.parts.push(Part { item, began: now, ended: now, is_in_copy: self.is_in_copy() });
     }
 
-    pub fn begin_command(&mut self, shown: &str, process: Option<ProcessId>) {
+    pub fn begin_command(&mut self, shown: &str, process: Option<ProcessId>, place: Place) {
         let index = self.typed.begin(shown, process);
+        if self.has_snapshot() {
+            self.outline.command_places.push(place);
+        }
+        self.record_generated();
         self.add_to_outline(Item::Command(index));
         self.add_to_attempt(index);
         self.remember_secrets();
@@ -449,7 +457,8 @@ impl Host {
             return Err(Problem::of(error.clone()).fatal());
         }
         let output = session.take_output();
-        if now >= self.progress.saturating_add(1_000_000_000) {
+        let has_progressed = now >= self.progress.saturating_add(1_000_000_000);
+        if has_progressed {
             self.progress = now;
             self.watcher.progress(now, session.statistics().events);
         }
@@ -457,6 +466,9 @@ impl Host {
         let printed = !output.is_empty() || !messages.is_empty();
         for (process, facts) in session.take_facts() {
             self.add_facts(process, facts);
+        }
+        if has_progressed {
+            self.record_generated();
         }
         for message in messages {
             self.show_message(message)?;
@@ -501,6 +513,7 @@ impl Host {
     fn add_facts(&mut self, process: ProcessId, facts: CommandFacts) {
         if let Some(change) = facts.cluster {
             self.forget_cluster(change);
+            self.outline.recorded_revision = 0;
         }
         if let Some(following) = &mut self.page {
             following.note_new_facts(process);

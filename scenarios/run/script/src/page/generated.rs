@@ -1,4 +1,5 @@
-//! Records the values that the cluster and kubectl generate, because a lesson may show others in their place.
+//! Records the values that the cluster and kubectl generate, because a lesson may show others in their place, and a
+//! snapshot leaves them out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,11 +9,12 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use kubectl::ReadingKind;
 use page::{Form, Generated, Step};
 use serde_json::Value;
+use simulation::session::workstation::CommandFacts;
 use wavetank_engine::World;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Kind, Object, calendar, json};
 
-use super::{Following, Outcome, PageRun};
+use super::{Following, PageRun};
 
 /// Where kubectl reaches the simulated API server.
 const SERVER: &str = "127.0.0.1:6443";
@@ -20,28 +22,12 @@ const SERVER: &str = "127.0.0.1:6443";
 impl Following {
     /// Records the generated values of the objects that were written since the last call, deleted ones included.
     pub fn record_generated(&mut self, world: &World) {
-        if self.run.page.commands().all(|command| command.shown.is_none()) {
-            return;
-        }
-        // A restored etcd has an older revision.
-        let since = if world.revision() < self.recorded_revision { 0 } else { self.recorded_revision };
-        self.recorded_revision = world.revision();
-
-        let mut objects = Vec::new();
-        world.each_change(since, &mut |_, object| objects.extend(object.cloned()));
-        // A compaction removes changes from the history.
-        world.each_stored(&mut |_, object, _| {
-            if object.meta().resource_version > since {
-                objects.push(object.clone());
+        if self.run.page.commands().any(|command| command.shown.is_some()) {
+            let objects = list_written(world, &mut self.recorded_revision);
+            record_objects(&mut self.run.generated, world, &objects);
+            for object in &objects {
+                record_configuration(&mut self.run.generated, object);
             }
-        });
-        let nodes = world.objects(Kind::Node);
-        for object in objects {
-            record_object(&mut self.run.generated, &object, &nodes);
-        }
-
-        for at in [Instant::START, world.now()] {
-            self.run.generated.add_clock_time(count_seconds(world.setup().wall(at)));
         }
     }
 }
@@ -52,7 +38,7 @@ impl PageRun {
     pub fn list_generated(&self) -> Generated {
         let mut generated = self.generated.clone();
         generated.add_value(SERVER, Form::AddressAndPort);
-        generated.add_stamp(container_data::images::BUILT);
+        record_constants(&mut generated);
         for step in &self.page.steps {
             match step {
                 Step::Command(command) => generated.add_supplied(&command.text),
@@ -61,39 +47,92 @@ impl PageRun {
             }
         }
         for outcome in self.outcomes.values() {
-            record_readings(&mut generated, outcome);
-            for text in &outcome.facts.timed {
-                generated.add_timed(text);
-            }
+            record_facts(&mut generated, &outcome.facts, &outcome.output);
         }
         generated
     }
 }
 
-/// Records the ages and measurements that kubectl has reported for a command.
-fn record_readings(generated: &mut Generated, outcome: &Outcome) {
-    if outcome.facts.readings.is_empty() {
+/// The objects that were written after `revision`, deleted ones included. Advances `revision`.
+pub(crate) fn list_written(world: &World, revision: &mut u64) -> Vec<Arc<Object>> {
+    // A restored etcd has an older revision.
+    let since = if world.revision() < *revision { 0 } else { *revision };
+    *revision = world.revision();
+
+    let mut objects = Vec::new();
+    let mut changes = 0;
+    world.each_change(since, &mut |_, object| {
+        changes += 1;
+        objects.extend(object.cloned());
+    });
+    // A compaction removes changes from the history.
+    if since == 0 || changes < *revision - since {
+        world.each_stored(&mut |_, object, _| {
+            if object.meta().resource_version > since {
+                objects.push(object.clone());
+            }
+        });
+    }
+    objects
+}
+
+/// Records the generated values of these objects, and the times that the cluster's clock has shown.
+pub(crate) fn record_objects(generated: &mut Generated, world: &World, objects: &[Arc<Object>]) {
+    let nodes = if objects.iter().any(|it| it.kind() == Kind::Pod) { world.objects(Kind::Node) } else { Vec::new() };
+    for object in objects {
+        record_object(generated, object, &nodes);
+    }
+    for at in [Instant::START, world.now()] {
+        generated.add_clock_time(count_seconds(world.setup().wall(at)));
+    }
+}
+
+/// The times in a ConfigMap are the user's, even if the clock has shown them too.
+pub(crate) fn record_configuration(generated: &mut Generated, object: &Object) {
+    if object.kind().name() == "ConfigMap" {
+        generated.add_source(&json::to_json(object)["data"].to_string());
+    }
+}
+
+/// Records what all simulated clusters have in common.
+pub(crate) fn record_constants(generated: &mut Generated) {
+    generated.add_stamp(container_data::images::BUILT);
+    // The header names the cluster's key. Its last letters change if more fields follow.
+    let token = certificates::token::digested("");
+    generated.set_token_header(&token[..token.find('.').expect("a token has a header") - 4]);
+}
+
+/// Records the ages, measurements and times that the programs of a command have reported.
+pub(crate) fn record_facts(generated: &mut Generated, facts: &CommandFacts, output: &str) {
+    for text in &facts.timed {
+        generated.add_timed(text);
+    }
+    if facts.readings.is_empty() {
         return;
     }
     let mut words_before: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    for words in outcome.output.lines().map(str::split_whitespace) {
+    for words in output.lines().map(str::split_whitespace) {
         for (before, word) in std::iter::once("").chain(words.clone()).zip(words) {
             words_before.entry(word).or_default().insert(before);
         }
     }
 
     let mut cells = BTreeMap::new();
-    for reading in &outcome.facts.readings {
+    for reading in &facts.readings {
         let word = reading.word.as_str();
         let form = match reading.kind {
             ReadingKind::AgeInTable | ReadingKind::AgeInText => Form::Duration,
             ReadingKind::Usage | ReadingKind::Version => Form::Number,
             ReadingKind::LocalPort => Form::AddressAndPort,
+            ReadingKind::Random if word.contains('.') => Form::Token,
             ReadingKind::Random => Form::NamePart,
             ReadingKind::Uid => Form::Uid,
         };
         if matches!(reading.kind, ReadingKind::Random | ReadingKind::Uid | ReadingKind::Version) {
-            generated.add_value(word, form);
+            // The parts of a bootstrap token are also shown apart.
+            for value in word.split('.').chain([word]) {
+                generated.add_value(value, form);
+            }
             continue;
         }
         generated.add_reading(&reading.before, word, form);
@@ -146,7 +185,9 @@ fn record_object(generated: &mut Generated, object: &Object, nodes: &[Arc<Object
                 generated.add_stamp(time);
             }
         }
-        kind if kind.name() == "ConfigMap" => generated.add_source(&json::to_json(object)["data"].to_string()),
+        kind if kind.name() == "Secret" && meta.annotations.get("kubernetes.io/service-account.uid").is_some() => {
+            generated.add_value(text(&json::to_json(object), "/data/token"), Form::Token);
+        }
         _ => {}
     }
 }
@@ -246,7 +287,9 @@ fn record_pull_times(generated: &mut Generated, event: &Value) {
     if event["reason"] == "Pulled" {
         let words = text(event, "/message").split(' ');
         for (before, word) in words.clone().zip(words.skip(1)) {
-            generated.add_reading(before, word, Form::Duration);
+            if word.trim_start_matches('(').starts_with(|letter: char| letter.is_ascii_digit()) {
+                generated.add_reading(before, word, Form::Duration);
+            }
         }
     }
 }

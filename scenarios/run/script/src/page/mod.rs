@@ -42,7 +42,7 @@ mod excerpts;
 mod files;
 pub(crate) mod folder_name;
 mod forks;
-mod generated;
+pub(crate) mod generated;
 mod highlights;
 mod left_out;
 #[cfg(test)]

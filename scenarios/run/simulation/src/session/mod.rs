@@ -347,6 +347,9 @@ impl Session {
         let files = LocalFiles { folder: self.folder.clone(), saved };
         let mut program = Kubectl::new(argv, stdin, wall(&self.world, self.world.now()), program, files);
         program.eviction_order = self.eviction_order;
+        if self.recorder.is_some() {
+            program.report_readings();
+        }
         if number <= self.installers {
             program.count_requests_apart();
         }

@@ -9,7 +9,7 @@ use std::ops::Range;
 use wavetank_engine::World;
 use wavetank_reports::account::{Account, FaultKind, Nanos, NodeState, Target};
 
-use super::{Outcome, SECOND, is_obstacle, is_race, mask_generated, traffic, write_steps};
+use super::{Outcome, SECOND, is_obstacle, is_race, traffic, write_steps};
 use crate::snapshot::step::{Fact, Severity};
 
 /// By then the pods of a lost node have been evicted, if they have the default tolerations.
@@ -42,7 +42,7 @@ pub fn write_canonical_outcome(
     }
 
     let first_disrupted = parts.iter().find(|part| part.is_disrupted).map_or(steps.len(), |part| part.step);
-    let all = Outcome::new(account, &starts, account.end, Some(world)).facts(&mask_generated(account));
+    let all = Outcome::new(account, &starts, account.end, Some(world)).list_facts_without_record();
     let mut kept = vec![Vec::new(); steps.len()];
     for (part, mut facts) in parts.iter().zip(all) {
         facts.retain(|fact| !depends_on_placement(fact, part.is_disrupted, part.step >= first_disrupted));

@@ -4,6 +4,7 @@
 mod canonical;
 mod cluster;
 mod losses;
+mod names;
 mod obstacles;
 mod services;
 mod settings;
@@ -18,11 +19,12 @@ use wavetank_engine::World;
 use wavetank_reports::account::{Account, Nanos, Subject, Workload};
 
 pub use self::canonical::write_canonical_outcome;
+use self::names::KnownNames;
 pub(super) use self::obstacles::is_obstacle;
 use self::settings::Settings;
 use self::spans::Span;
 pub(super) use self::traffic::{is_race, without_chance};
-use super::masks::Masks;
+use super::masks::hide;
 use super::step::{Entry, Fact, Step};
 use super::{output, text};
 
@@ -44,17 +46,7 @@ pub(super) struct Outcome<'a> {
 /// step has a name, and lasts from its instant until the next.
 pub fn outcome_text(account: &Account, steps: &[(Nanos, String)]) -> String {
     let starts = Vec::from_iter(steps.iter().map(|(at, _)| *at));
-    write_steps(steps, Outcome::new(account, &starts, account.end, None).facts(&mask_generated(account)))
-}
-
-/// Masks that keep the names of workloads and Services.
-fn mask_generated(account: &Account) -> Masks {
-    let mut masks = Masks::default();
-    let workloads = account.workloads.iter().filter(|it| it.rollout.last().is_some()).map(|it| &it.subject);
-    for named in workloads.chain(account.services.iter().map(|service| &service.subject)) {
-        masks.add_source(&named.to_string());
-    }
-    masks
+    write_steps(steps, Outcome::new(account, &starts, account.end, None).list_facts_without_record())
 }
 
 fn write_steps(steps: &[(Nanos, String)], facts: Vec<Vec<Fact>>) -> String {
@@ -77,16 +69,24 @@ impl<'a> Outcome<'a> {
         Outcome { account, steps, workloads, world }
     }
 
-    /// The facts of each step.
-    pub fn facts(&self, masks: &Masks) -> Vec<Vec<Fact>> {
+    /// The facts of each step, for a caller without a record of the generated values.
+    pub fn list_facts_without_record(&self) -> Vec<Vec<Fact>> {
+        let names = KnownNames::of(self.account);
+        self.facts(&|text| names.mark_others(text))
+    }
+
+    /// The facts of each step. `mark` marks the generated values in a text.
+    pub fn facts(&self, mark: &dyn Fn(&str) -> String) -> Vec<Vec<Fact>> {
         let mut steps = vec![Vec::new(); self.steps.len()];
         let mut of_cron_jobs = BTreeSet::new();
         for mut facts in
             [self.of_nodes(), self.of_workloads(), self.of_resources(), self.of_services(), self.of_traffic()]
         {
             for (_, fact) in &mut facts {
-                fact.subject = masks.identities(&fact.subject);
-                fact.text = masks.printed(&output::plain(&script::words::one_line(&fact.text)));
+                fact.marked_subject = mark(&fact.subject);
+                fact.marked_text = mark(&output::plain(&script::words::one_line(&fact.text)));
+                fact.subject = hide(&fact.marked_subject);
+                fact.text = hide(&fact.marked_text);
             }
 
             // How many Jobs a CronJob starts, and in which step, is a matter of time.
@@ -97,7 +97,8 @@ impl<'a> Outcome<'a> {
             for equal in facts.chunk_by(|one, next| one.0 == next.0 && one.1.line() == next.1.line()) {
                 let (step, mut fact) = equal[0].clone();
                 if equal.len() > 1 && !is_obstacle(&fact) {
-                    fact.text += &format!(" (×{})", equal.len());
+                    fact.marked_text += &format!(" (×{})", equal.len());
+                    fact.text = hide(&fact.marked_text);
                 }
                 steps[step].push(fact);
             }

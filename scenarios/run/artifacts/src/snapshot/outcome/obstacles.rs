@@ -7,9 +7,10 @@ use std::collections::BTreeSet;
 
 use wavetank_reports::account::{Nanos, Reason, Restart, Wait, WaitCause, Workload};
 
+use super::names::KnownNames;
 use super::spans::{self, Span, is_settled, latest};
 use super::{Outcome, SECOND, with_remark};
-use crate::snapshot::masks::Masks;
+use crate::snapshot::masks::hide;
 use crate::snapshot::step::{Fact, Severity};
 
 const WAITS: &str = "waits: ";
@@ -45,7 +46,7 @@ impl Outcome<'_> {
 
         let mut facts = Vec::from_iter(reasons.map(|reason| self.wait(workload, WAITS, reason)));
         let mut seen = BTreeSet::new();
-        facts.retain(|fact| seen.insert(Masks::default().printed(&fact.text)));
+        facts.retain(|fact| seen.insert(hide(&KnownNames::default().mark_others(&fact.text))));
         facts
     }
 

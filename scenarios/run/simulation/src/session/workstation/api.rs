@@ -310,6 +310,18 @@ impl CommandJournal<'_> {
         }
     }
 
+    /// The readings of the runs of kubectl that no command of the machine has taken. Only a run that records its
+    /// states has any.
+    pub fn take_readings(&mut self) -> Vec<kubectl::Reading> {
+        let mut readings = Vec::new();
+        for running in self.0.processes.values_mut() {
+            if let Program::Kubectl(kubectl) = &mut running.program {
+                readings.extend(kubectl.take_readings());
+            }
+        }
+        readings
+    }
+
     /// Whether no shell of the machine has assigned or unset a variable.
     pub fn is_untouched(&self, name: &str) -> bool {
         self.0.workstation.as_ref().is_some_and(|station| !station.machine.has_assigned(name))

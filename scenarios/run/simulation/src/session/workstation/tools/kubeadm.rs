@@ -94,7 +94,7 @@ impl Run<'_, '_> {
             ["init", "phase", phase, part] => self.init_phase(phase, part)?,
             ["join", server] if server != "phase" => return self.join(server),
             ["token", "create"] | ["token", "create", _] => return tokens::create(self.hosts, line),
-            ["token", "generate"] => self.say(tokens::generate(self.hosts)),
+            ["token", "generate"] => self.stdout = tokens::generate(self.hosts) + "\n",
             ["token", "list"] => return Ok(tokens::list(self.hosts)),
             ["token", "delete", _, ..] => return Ok(tokens::delete(&line.operands[2..])),
             ["config", "images", "list"] => return Ok(images(line)),

@@ -4,6 +4,7 @@
 
 use certificates::Authority;
 use k8s_openapi::jiff::Timestamp;
+use kubectl::{Reading, ReadingKind};
 use serde_json::Value;
 use wavetank_engine::objects::{Kind, json};
 
@@ -19,11 +20,14 @@ const TOKEN_PATTERN: &str = r"\A([a-z0-9]{6})\.([a-z0-9]{16})\z";
 const USAGES: [&str; 2] = ["authentication", "signing"];
 
 /// A token such as `abcdef.0123456789abcdef`.
-pub(super) fn generate(hosts: &Hosts<'_>) -> String {
+pub(super) fn generate(hosts: &mut Hosts<'_>) -> String {
     let mut rng = hosts.world.setup().rng("kubeadm", "token", "", hosts.world.handled());
     let mut part =
         |length: usize| -> String { (0..length).filter_map(|_| char::from_digit(rng.below(36) as u32, 36)).collect() };
-    format!("{}.{}", part(6), part(16))
+    let token = format!("{}.{}", part(6), part(16));
+    let reading = Reading { kind: ReadingKind::Random, word: token.clone(), before: String::new() };
+    hosts.facts_of_caller().readings.insert(reading);
+    token
 }
 
 /// The value of `--discovery-token-ca-cert-hash`.
@@ -77,7 +81,7 @@ pub(super) fn store(
     Ok(Rest { calls: [(words, None)].into(), stdout })
 }
 
-pub(super) fn create(hosts: &Hosts<'_>, line: &Line) -> Result<Done, Stop> {
+pub(super) fn create(hosts: &mut Hosts<'_>, line: &Line) -> Result<Done, Stop> {
     let token = line.operands.get(2).cloned().unwrap_or_else(|| generate(hosts));
     let stdout = if line.has(&["print-join-command"]) {
         let key = line.value(&["certificate-key"]).map(|key| format!("--control-plane --certificate-key {key}"));

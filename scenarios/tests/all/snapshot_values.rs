@@ -1,0 +1,215 @@
+//! Which values and outputs a snapshot stores, and how a stored `…` is compared.
+
+use crate::folder::Folder;
+
+/// A folder with `t.rhai` and its snapshot.
+fn store(script: &str) -> Folder {
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", script);
+    folder.run("test t.rhai --update").ends(0);
+    folder
+}
+
+#[test]
+fn a_computed_value_is_compared_whatever_its_shape() {
+    let folder = store(
+        r#"
+        cluster(#{ nodes: 1 });
+        let n = setting("n", 25);
+        let data = #{ wait: `${n * 10}ms`, buffer: `${n}Ki`, peer: `192.0.2.${n}`, name: `tls-${n}xkz` };
+        let map = #{ apiVersion: "v1", kind: "ConfigMap", metadata: #{ name: "tuning" }, data: data };
+        kubectl("create -f -", map.to_json());
+        kubectl("get configmap tuning -o yaml");
+    "#,
+    );
+
+    insta::assert_snapshot!(folder.read("t.snapshot"), @r#"
+    wavetank snapshot 4
+    seed 1, profile laptop
+
+    $ kubectl create -f - <<EOF
+      configmap/tuning created
+    $ kubectl get configmap tuning -o yaml
+      apiVersion: v1
+      data:
+        buffer: 25Ki
+        name: tls-25xkz
+        peer: 192.0.2.25
+        wait: 250ms
+      kind: ConfigMap
+      metadata:
+        creationTimestamp: "…"
+        name: tuning
+        namespace: default
+        resourceVersion: "…"
+        uid: …
+    "#);
+    folder.run("test t.rhai --seed 2").ends(0);
+    let failure = folder.run("test t.rhai --set n=26").ends(1);
+    failure.says("wait: 260ms").says("buffer: 26Ki").says("peer: 192.0.2.26").says("name: tls-26xkz");
+}
+
+#[test]
+fn tokens_are_masked() {
+    let folder = store(
+        r#"
+        cluster(#{ nodes: 1 });
+        kubectl("run client --image=busybox:1.36 -- sleep 1000");
+        wait("pod/client", "ready");
+        kubectl("create token default");
+        kubectl("exec client -- cat /var/run/secrets/kubernetes.io/serviceaccount/token");
+        apply(#{ apiVersion: "v1", kind: "Secret", type: "kubernetes.io/service-account-token",
+            metadata: #{ name: "lasting", annotations: #{ "kubernetes.io/service-account.name": "default" } } });
+        run_for("2s");
+        kubectl("get secret lasting -o jsonpath={.data.token}");
+        shell("kubeadm token create");
+        shell("kubeadm token create abcdef.0123456789abcdef");
+    "#,
+    );
+
+    insta::assert_snapshot!(folder.read("t.snapshot"), @r"
+    wavetank snapshot 4
+    seed 1, profile laptop
+
+    $ kubectl run client --image=busybox:1.36 -- sleep 1000
+      pod/client created
+    => pod/client: available
+
+    $ kubectl create token default
+      …
+    $ kubectl exec client -- cat /var/run/secrets/kubernetes.io/serviceaccount/token
+      …
+    $ kubectl apply -f - <<EOF
+      secret/lasting created
+    $ kubectl get secret lasting -o jsonpath={.data.token}
+      …
+
+    $ kubeadm token create
+      …
+    $ kubeadm token create abcdef.0123456789abcdef
+      abcdef.0123456789abcdef
+    ");
+    folder.run("test t.rhai --seeds 1..3").ends(0);
+}
+
+#[test]
+fn a_time_of_the_script_is_compared_with_a_tolerance() {
+    let folder = store(
+        r#"
+        cluster(#{ nodes: 1 });
+        kubectl("create configmap a");
+        let start = seconds();
+        run_for(setting("pause", "24.3s"));
+        snapshot("ready after", now());
+        snapshot("report", #{ took: seconds() - start, text: `up in ${seconds() - start}s`, ratio: 1.5, limit: "20s" });
+    "#,
+    );
+
+    insta::assert_snapshot!(folder.read("t.snapshot"), @r"
+    wavetank snapshot 4
+    seed 1, profile laptop
+
+    $ kubectl create configmap a
+      configmap/a created
+    @ ready after
+      ≈25s
+    @ report
+      limit: 20s
+      ratio: 1.5
+      text: up in ≈25s
+      took: ≈25s
+    ");
+    folder.run("test t.rhai --set pause=37.1s").ends(0);
+    folder.run("test t.rhai --set pause=2m").ends(1).says("`ready after` is ≈2m, before ≈25s");
+}
+
+const READING: &str = r#"
+    cluster(#{ nodes: 1 });
+    let data = #{ password: `${setting("word", "hunter")}2` };
+    apply(#{ apiVersion: "v1", kind: "ConfigMap", metadata: #{ name: "login" }, data: data });
+    let login = kubectl("get configmap login -o jsonpath={.data.password}");
+    expect(login.stdout.ends_with("2"), "the password has a digit");
+    expect(kubectl("get configmap login -o jsonpath={.data.user}").stdout == "", "there is no user");
+    expect(kubectl("get configmap login -o name").code == 0, "it exists");
+"#;
+
+#[test]
+fn an_output_that_the_script_reads_is_not_stored() {
+    let folder = store(READING);
+
+    insta::assert_snapshot!(folder.read("t.snapshot"), @r"
+    wavetank snapshot 4
+    seed 1, profile laptop
+
+    $ kubectl apply -f - <<EOF
+      configmap/login created
+    $ kubectl get configmap login -o jsonpath={.data.password}
+    $ kubectl get configmap login -o jsonpath={.data.user}
+    $ kubectl get configmap login -o name
+      configmap/login
+    ");
+    folder.run("test t.rhai --set word=other").ends(0);
+
+    folder.write("t.snapshot", &folder.read("t.snapshot").replace("password}\n", "password}\nexit 1\n"));
+    let failure = folder.run("test t.rhai").ends(1).says("exited with 0, before with 1");
+    assert!(!failure.unwrap_lines().contains("hunter"));
+}
+
+#[test]
+fn a_stored_output_is_compared_and_kept_until_its_lines_are_deleted() {
+    let script = r#"
+        cluster(#{ nodes: 1 });
+        apply(#{ apiVersion: "v1", kind: "ConfigMap", metadata: #{ name: "a" },
+            data: #{ x: setting("x", "one"), y: setting("y", "") } });
+        print(kubectl("get configmap a -o jsonpath={.data.x}").stdout);
+        print(kubectl("get configmap a -o jsonpath={.data.y}").stdout);
+    "#;
+    let old = "wavetank snapshot 3\n\n$ kubectl apply -f - <<EOF\n  configmap/a created\n\
+        $ kubectl get configmap a -o jsonpath={.data.x}\n  one\n$ kubectl get configmap a -o jsonpath={.data.y}\n";
+    let folder = store(script);
+    folder.write("t.snapshot", old);
+
+    for _ in ["as version 3", "after an update"] {
+        folder.run("test t.rhai").ends(0);
+        folder.run("test t.rhai --set x=two").ends(1).says("+ two");
+        folder.run("test t.rhai --set y=three").ends(1).says("+ three");
+        folder.run("test t.rhai --update").ends(0);
+    }
+
+    let shortened = folder.read("t.snapshot").replace("  one\n", "").replace("  (no output)\n", "");
+    folder.write("t.snapshot", &shortened);
+    folder.run("test t.rhai --set x=two --set y=three").ends(0);
+    folder.run("test t.rhai --update").ends(0);
+    assert_eq!(folder.read("t.snapshot"), shortened);
+}
+
+#[test]
+fn the_masks_of_the_third_format_match_values_that_are_no_longer_masked() {
+    let script = r#"
+        cluster(#{ nodes: 1 });
+        let tail = "xk" + "zq2";
+        for name in [`a-${tail}`, "a-" + "b" + "cdfg"] {
+            kubectl(`create configmap ${name} --from-literal=wait=${setting("wait", 5)}${"m" + "s"}`);
+        }
+        kubectl(`get configmap -o custom-columns=NAME:.metadata.name,WAIT:.data.wait`);
+        let lines = "";
+        for number in 0..302 { lines += `${number}: ${number + 1}${"m" + "s"}${"\n"}`; }
+        snapshot("long", lines);
+    "#;
+    let long = String::from_iter((0..300).map(|number| format!("  {number}: …\n")));
+    let old = format!(
+        "wavetank snapshot 3\n\n{0}{0}\
+        $ kubectl get configmap -o custom-columns=NAME:.metadata.name,WAIT:.data.wait\n\
+        \x20 NAME  WAIT\n  a-…  …  (×2)\n  kube-root-ca.crt  <none>\n\
+        @ long\n{long}  … 2 more lines, digest 00000000\n",
+        "$ kubectl create configmap a-… --from-literal=wait=5ms\n  configmap/a-… created\n"
+    );
+    let folder = store(script);
+    folder.write("t.snapshot", &old);
+    folder.run("test t.rhai").ends(0);
+
+    folder.write("t.snapshot", &old.replace("(×2)", "(×3)"));
+    folder.run("test t.rhai").ends(1).says("printed something else");
+    folder.write("t.snapshot", &old.replace("2 more lines", "3 more lines"));
+    folder.run("test t.rhai").ends(1).says("`long` has changed");
+}
