@@ -425,7 +425,7 @@ fn test_keeps_compares_and_shows_what_differs() {
     folder.run("test . --shuffle-ties 3").ends(0);
     let kept = folder.read("lab.snapshot");
     assert!(
-        kept.starts_with("wavetank snapshot 3\nseed 1, profile laptop\n\n$ kubectl create deployment web"),
+        kept.starts_with("wavetank snapshot 4\nseed 1, profile laptop\n\n$ kubectl create deployment web"),
         "{kept}"
     );
 
