@@ -213,3 +213,110 @@ fn the_masks_of_the_third_format_match_values_that_are_no_longer_masked() {
     folder.write("t.snapshot", &old.replace("2 more lines", "3 more lines"));
     folder.run("test t.rhai").ends(1).says("`long` has changed");
 }
+
+#[test]
+fn what_programs_measure_or_draw_is_masked() {
+    let folder = store(
+        r#"
+        cluster(#{ nodes: 1 });
+        kubectl("run web --image=nginx:1.27");
+        kubectl("run net --image=nicolaka/netshoot -- sleep 1000");
+        wait("pod/web", "ready");
+        wait("pod/net", "ready");
+        run_for("5s");
+        kubectl("exec net -- ping -c 1 localhost");
+        kubectl(`exec web -- curl -s -o /dev/null -w "%{http_code} in %{time_total}s" localhost`);
+        kubectl("exec web -- date +%s%N");
+        kubectl("exec web -- openssl rand -hex 16");
+        shell("uuidgen");
+    "#,
+    );
+
+    let stored = folder.read("t.snapshot");
+    insta::assert_snapshot!(&stored[stored.find("$ kubectl exec").unwrap()..], @r#"
+    $ kubectl exec net -- ping -c 1 localhost
+      PING localhost (127.0.0.1) 56(84) bytes of data.
+      64 bytes from localhost (127.0.0.1): icmp_seq=1 ttl=64 time=… ms
+
+      --- localhost ping statistics ---
+      1 packets transmitted, 1 received, 0% packet loss, time …ms
+      rtt min/avg/max/mdev = … ms
+    $ kubectl exec web -- curl -s -o /dev/null -w "%{http_code} in %{time_total}s" localhost
+      200 in …
+    $ kubectl exec web -- date +%s%N
+      …
+    $ kubectl exec web -- openssl rand -hex 16
+      …
+    $ uuidgen
+      …
+    "#);
+    folder.run("test t.rhai --seeds 1..4").ends(0);
+}
+
+#[test]
+fn the_times_that_a_controller_writes_are_masked() {
+    let folder = store(
+        r#"
+        cluster(#{ nodes: 1 });
+        controller("stamp", #{ watch: "configmaps", namespace: "default", reconcile: |key, cache, api| {
+            if cache.get("configmaps", key).name != "a" || "is_done" in this { return; }
+            api.patch("configmaps", key, #{ data: #{ after: now(), at: timestamp() } });
+            this.is_done = true;
+        } });
+        kubectl("create configmap a");
+        run_for("5s");
+        kubectl("get configmap a -o jsonpath={.data}");
+    "#,
+    );
+
+    let stored = folder.read("t.snapshot");
+    assert!(stored.contains(r#"{"after":"…","at":"…"}"#), "{stored}");
+    folder.run("test t.rhai --seeds 1..4").ends(0);
+}
+
+#[test]
+fn a_time_in_a_manifest_is_compared_even_if_the_clock_has_shown_it() {
+    let manifest = "{ apiVersion: v1, kind: ServiceAccount, metadata: { name: backup,
+        annotations: { since: '2026-01-01T00:00:21Z', daily: '00:00:22', epoch: '1767225623' } } }";
+    let folder = Folder::outside_of_repositories();
+    folder.write("account.yaml", manifest);
+    folder.write(
+        "t.rhai",
+        r#"
+        cluster(#{ nodes: 1 });
+        kubectl("create -f account.yaml");
+        run_for("1m");
+        kubectl("get serviceaccount backup -o jsonpath={.metadata.annotations}");
+    "#,
+    );
+    folder.run("test t.rhai --update").ends(0);
+
+    for (old, new) in [(":21Z", ":31Z"), (":22", ":32"), ("5623", "5633")] {
+        folder.write("account.yaml", &manifest.replace(old, new));
+        folder.run("test t.rhai").ends(1).says(new);
+    }
+}
+
+#[test]
+fn the_third_format_may_have_masked_only_a_part_of_a_date() {
+    let folder = store(r#"cluster(#{ nodes: 1 }); shell("date; date +%s%N");"#);
+    folder.write("t.snapshot", "wavetank snapshot 3\n\n$ date; date +%s%N\n  Thu Jan  1 … UTC 2026\n  …\n");
+    folder.run("test t.rhai").ends(0);
+}
+
+#[test]
+fn a_checked_apply_still_notices_a_service_without_endpoints() {
+    let folder = store(
+        r#"
+        cluster(#{ nodes: 1 });
+        kubectl("create deployment web --image=nginx:1.27");
+        let service = #{ apiVersion: "v1", kind: "Service", metadata: #{ name: "web" },
+            spec: #{ selector: #{ app: setting("app", "web") }, ports: [#{ port: 80 }] } };
+        expect(kubectl("apply -f -", service.to_json()).stdout.contains("created"), "the Service is new");
+        run_for("20s");
+    "#,
+    );
+
+    assert!(!folder.read("t.snapshot").contains("service/web created"));
+    folder.run("test t.rhai --set app=wbe").ends(1).says("service/web").says("no endpoints");
+}

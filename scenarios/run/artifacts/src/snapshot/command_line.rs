@@ -77,6 +77,16 @@ pub(super) fn prints_etcd_ids(line: &str) -> bool {
     line.contains("etcdctl") && line.split(' ').any(|word| matches!(word, "lease" | "member" | "endpoint" | "alarm"))
 }
 
+pub(super) fn prints_curl_times(line: &str) -> bool {
+    line.contains("curl") && line.contains("%{time_")
+}
+
+/// Whether it only draws a random value, in the terminal or in a container.
+pub(super) fn prints_only_random(line: &str) -> bool {
+    let program = line.split_once(" -- ").map_or(line, |(_, program)| program);
+    !line.contains([';', '&', '|', '\n']) && ["uuidgen", "openssl rand "].iter().any(|name| program.starts_with(name))
+}
+
 /// Whether it asks for an output format other than the usual table.
 pub(super) fn has_format(line: &str) -> bool {
     let mut words = line.split('|').next().unwrap_or_default().split_whitespace();

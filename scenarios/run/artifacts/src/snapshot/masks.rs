@@ -3,6 +3,7 @@
 //! A marked text keeps these values, because a stored snapshot may have masked fewer or more of them.
 
 use std::ops::Range;
+use std::path::Path;
 use std::sync::LazyLock;
 
 use page::{Form, Generated};
@@ -22,12 +23,13 @@ const END: char = '\u{fdef}';
 /// Floating-point arithmetic may be off by this much.
 const ROUNDING: Nanos = 2;
 
-/// Values that no stored object has, and that only their place shows to be generated: revisions, and the name of a pod
-/// that the API server has refused.
+/// Values that no stored object has, and that only their place shows to be generated: revisions, the name of a pod
+/// that the API server has refused, and the round trips of `ping`.
 static UNRECORDED: LazyLock<Regex> = LazyLock::new(|| {
     compile(concat!(
         r#"(?:resourceVersion"?: ?"|\bcompact |compacted revision |--rev[= ])([0-9]+)"#,
-        r#"|[Pp]ods? "[^"]*([b-df-hj-np-tv-xz2-9]{5})" is "#
+        r#"|[Pp]ods? "[^"]*([b-df-hj-np-tv-xz2-9]{5})" is "#,
+        r"|\bttl=[0-9]+ time=([0-9.]+)|% packet loss, time ([0-9]+)|\bmin/avg/max(?:/mdev)? = ([0-9./]+)"
     ))
 });
 
@@ -40,6 +42,9 @@ static COUNTERS: LazyLock<Regex> = LazyLock::new(|| {
         r"|^[a-z]+(?:_[a-z0-9]+)+(?:\{[^}]*\})? ([0-9][0-9.e+-]*)$|^([0-9]+) /registry/events\b"
     ))
 });
+
+/// A time as `curl --write-out` prints it.
+static CURL_TIME: LazyLock<Regex> = LazyLock::new(|| compile(r"[0-9]+\.[0-9]{6}s?"));
 
 /// A word that may be a time: `1m2.5s`, or seconds such as `62.5`.
 static NUMBER: LazyLock<Regex> = LazyLock::new(|| compile(r#"(?:^|[\s(\[=,])([0-9][0-9a-zµ.]*[0-9a-z])"#));
@@ -54,14 +59,21 @@ impl<'a> Masks<'a> {
     pub fn of(run: &'a Run, script: &str) -> Self {
         let mut generated = run.outline.generated.clone();
         generated.add_supplied(script);
+        // The terminal reads the script's whole folder, with the other tests and their stored results.
+        let is_of_test =
+            |path: &Path| path.extension().is_some_and(|it| it == "rhai" || it == "snapshot" || it == "md");
+        for path in run.outline.inputs.iter().filter(|path| !is_of_test(path)) {
+            // Folders and binary files have no times of the user's.
+            if let Ok(text) = std::fs::read_to_string(path) {
+                generated.add_source(&text);
+            }
+        }
         // A whole second may just as well be a value of the user's.
         for time in run.outline.times.texts.iter().filter(|time| time.contains('.')) {
             generated.add_value(time, Form::Duration);
         }
-        for typed in run.commands.iter().filter(|typed| command_line::prints_etcd_ids(&typed.line)) {
-            for word in typed.output.split(|c: char| !c.is_ascii_hexdigit()).filter(|word| word.len() >= 14) {
-                generated.add_value(word, Form::Id);
-            }
+        for typed in &run.commands {
+            record_printed(&mut generated, &typed.line, &typed.output);
         }
         Masks { generated, times: &run.outline.times }
     }
@@ -95,6 +107,25 @@ impl<'a> Masks<'a> {
         let ScriptTimes { instants, measured, .. } = self.times;
         let is_difference = |start: &Nanos| instants.range(around(start.saturating_add(time))).any(|end| end > start);
         measured.range(around(time)).next().is_some() || [0].iter().chain(instants).any(is_difference)
+    }
+}
+
+/// Records the values that only their command shows to be generated.
+fn record_printed(generated: &mut Generated, command: &str, output: &str) {
+    if command_line::prints_etcd_ids(command) {
+        for word in output.split(|c: char| !c.is_ascii_hexdigit()).filter(|word| word.len() >= 14) {
+            generated.add_value(word, Form::Id);
+        }
+    }
+    if command_line::prints_curl_times(command) {
+        for time in CURL_TIME.find_iter(output) {
+            generated.add_value(time.as_str(), Form::Duration);
+        }
+    }
+    // An error has blanks, and a short value may also be one of the user's.
+    let value = output.trim_end();
+    if command_line::prints_only_random(command) && value.len() >= 8 && !value.contains(' ') {
+        generated.add_value(value, Form::Id);
     }
 }
 

@@ -38,7 +38,9 @@ impl<'a> Patterns<'a> {
     /// The stored line that matches a marked line; else that line as a new snapshot would store it.
     pub fn reword(&self, marked: &str) -> String {
         let hidden = hide(marked);
-        if self.lines.contains(hidden.as_str()) {
+        // Version 3 has masked only a part of some values, such as the time of day in the output of `date`.
+        let may_be_partly_masked = self.is_of_version_3 && hidden == "…";
+        if self.lines.contains(hidden.as_str()) && !may_be_partly_masked {
             return hidden;
         }
         let (text, places) = unmark(marked);

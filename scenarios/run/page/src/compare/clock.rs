@@ -24,6 +24,9 @@ static TIME_OF_DAY: LazyLock<Regex> =
 
 static WITHOUT_DATE: LazyLock<Regex> = LazyLock::new(|| compile(r"\b\d\d:\d\d:\d\d(?:\.\d+)?\b"));
 
+/// Seconds since 1970, or thousandths, millionths or billionths of them.
+static UNIX_TIME: LazyLock<Regex> = LazyLock::new(|| compile(r"\b(\d{10})(?:\.\d+|(?:\d{3}){0,3})\b"));
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clock {
     /// The first and last time that the cluster's clock has shown. [s since 1970]
@@ -52,7 +55,9 @@ impl Clock {
 
     pub fn add_supplied(&mut self, text: &str) {
         self.supplied.extend(list_values(text));
-        self.supplied.extend(WITHOUT_DATE.find_iter(text).map(|found| found.as_str().to_owned()));
+        for found in WITHOUT_DATE.find_iter(text).chain(UNIX_TIME.find_iter(text)) {
+            self.supplied.insert(found.as_str().to_owned());
+        }
     }
 
     /// The places in a printed line that have a value of this clock.
@@ -78,6 +83,20 @@ impl Clock {
             let time = read_time(&format!("1970-01-01 {}", found.as_str()), 0).expect("the text has a date");
             if (time.start() - first).rem_euclid(DAY) <= last - first && !self.supplied.contains(found.as_str()) {
                 places.push(found.range());
+            }
+        }
+        places
+    }
+
+    /// The places of the times that the clock has shown, as `date +%s` prints them.
+    pub fn find_unix_times(&self, line: &str) -> Vec<Range<usize>> {
+        let Some((first, last)) = self.span else { return Vec::new() };
+        let mut places = Vec::new();
+        for found in UNIX_TIME.captures_iter(line) {
+            let whole = found.get(0).expect("group 0 is the match");
+            let time: i64 = found[1].parse().expect("ten digits are a number");
+            if (first..=last).contains(&time) && !self.supplied.contains(whole.as_str()) {
+                places.push(whole.range());
             }
         }
         places

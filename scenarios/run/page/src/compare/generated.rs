@@ -121,6 +121,7 @@ impl Generated {
     /// The places in a line that another run may fill differently. They may overlap.
     pub fn find_varying(&self, line: &str) -> Vec<Range<usize>> {
         let mut places = self.clock.find_times_of_day(line);
+        places.extend(self.clock.find_unix_times(line));
         for (place, form) in self.clock.find_values(line).into_iter().chain(self.find_values(line)) {
             // A text such as the kernel's version differs only in the cluster of a lesson's author.
             if form != Form::Text {

@@ -494,7 +494,11 @@ fn print(run: &mut Run, args: &[Dynamic], _: Instant) -> Fallible<Dynamic> {
 }
 
 fn now(run: &mut Run, _: &[Dynamic], zero: Instant) -> Fallible<Dynamic> {
-    Ok(duration::text(run.now.since(zero).as_nanos()).into())
+    let text = duration::text(run.now.since(zero).as_nanos());
+    if run.given_times.last() != Some(&text) {
+        run.given_times.push(text.clone());
+    }
+    Ok(text.into())
 }
 
 fn seconds(run: &mut Run, args: &[Dynamic], zero: Instant) -> Fallible<Dynamic> {

@@ -19,7 +19,7 @@ pub(super) mod tests;
 mod values;
 pub(super) mod webhook;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -90,6 +90,8 @@ pub(super) struct Closures {
     functions: BTreeMap<(Role, String), Registered>,
     /// The kinds that CustomResourceDefinitions had added when the last function was registered.
     pub custom_kinds: Arc<[Kind]>,
+    /// The results of `now()`, if a snapshot needs them. Shared by all copies of the cluster. No run depends on it.
+    pub given_times: Option<Arc<Mutex<BTreeSet<String>>>>,
     /// Unused engines, kept because creating one takes longer than a short reconcile.
     idle: Arc<Mutex<Vec<Runner>>>,
 }
@@ -121,7 +123,14 @@ impl fmt::Debug for Closures {
 
 impl Closures {
     pub fn new(program: Program, zero: Instant) -> Self {
-        Closures { program, zero, functions: BTreeMap::new(), custom_kinds: Arc::default(), idle: Arc::default() }
+        Closures {
+            program,
+            zero,
+            functions: BTreeMap::new(),
+            custom_kinds: Arc::default(),
+            given_times: None,
+            idle: Arc::default(),
+        }
     }
 
     /// Registers a function, with copies of the variables that it captures.
@@ -176,7 +185,10 @@ impl Closures {
         let captured: Vec<Dynamic> = closure.iter_curry().map(|value| value.clone().into_shared()).collect();
         closure.set_curry(captured.iter().cloned());
         let result = closure.call_as_method::<Dynamic>(&runner.engine, &self.program.ast, this, args);
-        let run = lock(&runner.slot).take().unwrap_or(spare);
+        let mut run = lock(&runner.slot).take().unwrap_or(spare);
+        if let Some(times) = &self.given_times {
+            lock(times).extend(run.given_times.drain(..));
+        }
         lock(&self.idle).push(runner);
         let result = result.map_err(|error| self.script_error(&error, registered));
         let changed = registered.closure.iter_curry().zip(&captured).any(|(before, after)| {

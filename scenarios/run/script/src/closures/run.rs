@@ -37,6 +37,8 @@ pub(crate) struct Run {
     /// For a coroutine: how it waits for an answer.
     port: Option<Port<Ran, Resumed>>,
     pub now: Instant,
+    /// The results of `now()`.
+    pub given_times: Vec<String>,
     pub again: Again,
 }
 
@@ -66,6 +68,7 @@ impl Default for Run {
             stopped: false,
             port: None,
             now: Instant::START,
+            given_times: Vec::new(),
             again: Again::No,
         }
     }

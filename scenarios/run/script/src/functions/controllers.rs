@@ -143,6 +143,9 @@ pub(super) fn register(host: &mut Host, call: &Call<'_>, functions: Vec<(Role, F
         closures.add(role, name, &function, call.place())?;
     }
     closures.custom_kinds = host.session()?.custom_kinds().into();
+    if host.has_snapshot() {
+        closures.given_times.get_or_insert_default();
+    }
     host.closures = Some(closures.clone());
     host.session()?.world_mut().set_scripts(Arc::new(closures));
     Ok(())

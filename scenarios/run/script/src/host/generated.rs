@@ -11,11 +11,9 @@ use wavetank_engine::World;
 use wavetank_engine::objects::{Kind, Object, json};
 
 use super::Host;
+use crate::imports::lock;
 use crate::outline::{Outline, ScriptTimes};
-use crate::page::generated::{list_written, record_configuration, record_constants, record_facts, record_objects};
-
-/// A larger ConfigMap belongs to a load, and searching it would be slow. [bytes]
-const MAX_CONFIGURATION: usize = 64 << 10;
+use crate::page::generated::{list_written, record_constants, record_facts, record_objects};
 
 impl Host {
     pub fn has_snapshot(&self) -> bool {
@@ -28,6 +26,9 @@ impl Host {
             && let Some(session) = &self.session
         {
             self.outline.record_generated(session.world());
+        }
+        if let Some(times) = self.closures.as_ref().and_then(|closures| closures.given_times.as_ref()) {
+            self.outline.times.texts.append(&mut lock(times));
         }
     }
 
@@ -48,12 +49,6 @@ impl Host {
     fn record_rest(&mut self) {
         self.record_generated();
         let Some(session) = &mut self.session else { return };
-        session.world().each_stored(&mut |_, object, size| {
-            if size <= MAX_CONFIGURATION {
-                record_configuration(&mut self.outline.generated, object);
-            }
-        });
-
         let mut outside_of_terminal = CommandFacts::default();
         outside_of_terminal.readings.extend(CommandJournal(session).take_readings());
         record_facts(&mut self.outline.generated, &outside_of_terminal, "");
