@@ -222,6 +222,7 @@ impl PodWorker {
     /// Kubernetes: SyncPod.
     fn sync_pod(&mut self, ctx: &mut Context<'_, '_>) -> Vec<Action> {
         self.add_ephemeral_containers();
+        self.complete_resize(ctx);
         self.write_status(ctx);
         if self.status.phase.terminal() {
             self.has_completed = !self.is_overdue && !self.containers().any(Container::runs);

@@ -3,8 +3,11 @@
 //! A resize without room is `Deferred` until another pod ends or shrinks. None is `Infeasible`: the API server refuses
 //! what exceeds the node, and nodes here have neither swap nor static managers of CPU and memory.
 //!
-//! Models: kubernetes v1.36.2 pkg/kubelet/allocation/allocation_manager.go, pkg/kubelet/events/resize.go,
-//! kuberuntime/kuberuntime_manager.go (computePodResizeAction, validateMemoryResizeAction).
+//! Only the sync after the one that has changed the containers completes a resize. So the status that first shows it as
+//! complete also shows the restarts that it has needed.
+//!
+//! Models: kubernetes v1.36.2 pkg/kubelet/allocation/allocation_manager.go, pkg/kubelet/events/resize.go, kubelet.go
+//! (SyncPod), kuberuntime/kuberuntime_manager.go (computePodResizeAction, validateMemoryResizeAction).
 //! Left out, with the assumption `field`: the pod's cgroup, which only matters with limits of the whole pod.
 
 use std::cmp::Reverse;
@@ -22,7 +25,7 @@ use protocol::setup::Setup;
 
 use super::inside::cgroup;
 use super::resources::Amounts;
-use super::state::{PodWorker, Rejection, Resize, Stage, SyncError};
+use super::state::{CachedStatus, PodWorker, Progress, Rejection, Resize, Stage, SyncError};
 use super::{Context, Kubelet, memory};
 
 impl Kubelet {
@@ -62,11 +65,14 @@ impl PodWorker {
     }
 
     /// Resizes that ask for no more come first, then pods by priority, guaranteed ones, and those that wait longest.
-    fn resize_rank(&self) -> (bool, Reverse<i32>, bool, Instant) {
+    fn resize_rank(&self) -> (bool, Reverse<i32>, bool, u64) {
         let terms = &self.pod().spec.terms;
         let has = &self.allocated().terms.requests.effective;
         let grows = terms.requests.effective.cpu > has.cpu || terms.requests.effective.memory > has.memory;
-        let since = self.resize.as_ref().and_then(|it| it.pending.as_ref()).map_or(Instant::NEVER, |it| it.transition);
+        let since = match self.resize.as_deref() {
+            Some(resize) if resize.pending.is_some() => resize.deferred_version,
+            _ => self.pod().meta.resource_version,
+        };
         (grows, Reverse(terms.priority), terms.qos != QosClass::Guaranteed, since)
     }
 
@@ -74,6 +80,7 @@ impl PodWorker {
     fn allocate(&mut self, short: Option<String>, ctx: &mut Context<'_, '_>) {
         let spec = self.pod().spec.clone();
         let generation = self.pod().meta.generation;
+        let version = self.pod().meta.resource_version;
         let Some(resize) = self.resize.as_deref_mut() else { return };
         let condition = |kind: &'static str, since| Condition {
             observed_generation: generation,
@@ -88,13 +95,16 @@ impl PodWorker {
                 resize.in_progress.get_or_insert(condition(RESIZE_IN_PROGRESS, ctx.now()));
             }
         } else if let Some(why) = short {
-            if resize.pending.as_ref().is_none_or(|pending| pending.observed_generation != generation) {
-                let since = resize.pending.as_ref().map_or(ctx.now(), |pending| pending.transition);
-                resize.pending = Some(condition(RESIZE_PENDING, since).because("Deferred", why.clone()));
-                self.resize_event(("ResizeDeferred", "Deferred"), (&spec, generation), Some(&why), ctx);
-                self.report_soon(ctx);
-            }
-            return;
+            let since = match &resize.pending {
+                Some(pending) if pending.observed_generation == generation => return,
+                Some(pending) => pending.transition,
+                None => {
+                    resize.deferred_version = version;
+                    ctx.now()
+                }
+            };
+            resize.pending = Some(condition(RESIZE_PENDING, since).because("Deferred", why.clone()));
+            self.resize_event(("ResizeDeferred", "Deferred"), (&spec, generation), Some(&why), ctx);
         } else {
             let before = std::mem::replace(&mut resize.sizes.allocated, spec.clone());
             (resize.pending, resize.in_progress) = (None, Some(condition(RESIZE_IN_PROGRESS, ctx.now())));
@@ -105,7 +115,6 @@ impl PodWorker {
                 }
             }
         }
-        self.report_soon(ctx);
         self.request_sync(ctx);
     }
 
@@ -148,14 +157,13 @@ impl PodWorker {
         let is_whole = done.len() == resizable(&allocated.api).count();
         if let Some(resize) = &mut self.resize {
             resize.sizes.actuated = if is_whole { allocated } else { partly(&actuated, &allocated, &done) };
+            self.syncs.active_mut().has_changed_runtime |= !resize.sizes.actuated.has_size_of(&actuated);
         }
         for (n, wants, has) in in_place {
             self.set_limits(n, wants, has, ctx);
         }
-        match error {
-            Some(error) => self.resize_failed(error, ctx),
-            None if is_whole => self.resize_completed(ctx),
-            None => {}
+        if let Some(error) = error {
+            self.resize_failed(error, ctx);
         }
     }
 
@@ -206,17 +214,19 @@ impl PodWorker {
         self.syncs.fail(SyncError::Other);
         if is_new {
             self.resize_event(("ResizeError", "error"), (&allocated, generation), Some(&error), ctx);
+            self.status.resize.clone_from(&self.resize);
             self.report_soon(ctx);
         }
     }
 
-    fn resize_completed(&mut self, ctx: &mut Context<'_, '_>) {
-        let Some(mut resize) = self.resize.take() else { return };
+    /// Ends a resize, at the start of a sync, if the containers have what is allocated.
+    pub(super) fn complete_resize(&mut self, ctx: &mut Context<'_, '_>) {
+        let is_actuated = |resize: &mut Box<Resize>| resize.sizes.actuated.has_size_of(&resize.sizes.allocated);
+        let Some(mut resize) = self.resize.take_if(is_actuated) else { return };
         if let Some(condition) = resize.in_progress.take() {
             let done = (&*resize.sizes.allocated, condition.observed_generation);
             self.resize_event(("ResizeCompleted", "completed"), done, None, ctx);
             self.sync_volumes(ctx);
-            self.report_soon(ctx);
         }
         if !resize.sizes.fit(&self.pod().spec) {
             self.resize = Some(resize);
@@ -245,22 +255,22 @@ impl PodWorker {
             format!(r#"Pod resize {word}: {{{init}"containers":[{containers}],"generation":{generation}{error}}}"#);
         ctx.recorder.record(ctx.agent(), self.object.reference(), kind, reason, message.into(), ctx.out);
     }
-
-    /// Puts the state of a resize in the status for the pod `stored`, whose spec the watch may not have brought yet.
-    pub(super) fn show_resize(&self, status: &mut PodStatus, stored: &Pod) {
-        if self.resize.is_none() && Arc::ptr_eq(&self.pod().spec, &stored.spec) && status.conditions.len() <= USUAL {
-            return;
-        }
-        let sizes = self.resize.as_ref().map_or_else(|| Sizes::of(&self.pod().spec), |resize| resize.sizes.clone());
-        status.sizes = (!sizes.fit(&stored.spec)).then(|| Arc::new(sizes));
-        status.conditions.retain(|condition| !matches!(&*condition.kind, RESIZE_PENDING | RESIZE_IN_PROGRESS));
-        let resize = self.resize.iter().filter(|_| self.stage < Stage::Terminated);
-        status.conditions.splice(..0, resize.flat_map(|it| it.pending.iter().chain(&it.in_progress)).cloned());
-    }
 }
 
-/// The number of conditions that a kubelet reports for every pod.
-const USUAL: usize = 5;
+/// Puts the resize of a cached status in the status for the pod `stored`, whose spec may be newer than the sync.
+pub(super) fn show(cached: &CachedStatus, status: &mut PodStatus, stored: &Pod) {
+    status.conditions.retain(|condition| !matches!(&*condition.kind, RESIZE_PENDING | RESIZE_IN_PROGRESS));
+    let Some(resize) = &cached.resize else {
+        if cached.generation < stored.meta.generation {
+            status.sizes.clone_from(&stored.status.sizes);
+        }
+        return;
+    };
+    status.sizes = (!resize.sizes.fit(&stored.spec)).then(|| Arc::new(resize.sizes.clone()));
+    if cached.progress < Progress::Terminated {
+        status.conditions.splice(..0, resize.pending.iter().chain(&resize.in_progress).cloned());
+    }
+}
 
 /// Whether a container's resize policy demands a restart for a change.
 fn needs_restart(container: &api::Container, wants: Amounts, has: Amounts) -> bool {

@@ -7,7 +7,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::state::{CachedStatus, KILLED, PodWorker, Progress, Run, Stage};
-use super::{Context, phase, pod_of, static_pods};
+use super::{Context, phase, pod_of, resize, static_pods};
 use kernel::Instant;
 use objects::text::common;
 use objects::{Condition, ContainerState, ContainerStatus, Phase, Pod, PodStatus, Text, condition};
@@ -51,6 +51,7 @@ pub(super) fn generate(worker: &PodWorker, node_ip: Ipv4Addr) -> CachedStatus {
         ip: worker.ip.or((pod.spec.api.host_network == Some(true)).then_some(node_ip)),
         has_sandbox: worker.sandbox,
         restarts_all: worker.restarts_all(),
+        resize: worker.resize.clone(),
         generation: pod.meta.generation,
         progress: if worker.stage == Stage::Terminated { Progress::Terminated } else { Progress::MayRun },
     }
@@ -128,7 +129,7 @@ pub(super) fn publish(worker: &PodWorker, cached: &CachedStatus, stored: &Pod, c
     let foreign = stored.status.conditions.iter().filter(|known| condition::find(&own, &known.kind).is_none()).cloned();
     let foreign: Vec<Condition> = foreign.collect();
     status.conditions = if foreign.is_empty() { own } else { [foreign, own].concat() };
-    worker.show_resize(&mut status, stored);
+    resize::show(cached, &mut status, stored);
     if over && status.reason.is_empty() {
         (status.reason, status.message) = (stored.status.reason.clone(), stored.status.message.clone());
     }

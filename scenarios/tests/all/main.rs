@@ -98,6 +98,7 @@ mod recorded_verdicts;
 mod rendering;
 mod repositories;
 mod reruns;
+mod resizes;
 mod run_summary;
 mod saved_clusters;
 mod saved_sources;

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use kernel::out::RecordId;
 use objects::{ContainerStatus, Phase, Pod};
 
+use super::Resize;
+
 /// A pod as its last sync saw it. Kubernetes: the status manager's versionedPodStatus.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct CachedStatus {
@@ -17,6 +19,7 @@ pub(crate) struct CachedStatus {
     pub(crate) ip: Option<Ipv4Addr>,
     pub(crate) has_sandbox: bool,
     pub(crate) restarts_all: bool,
+    pub(crate) resize: Option<Box<Resize>>,
     pub(crate) generation: i64,
     pub(crate) progress: Progress,
 }
@@ -42,6 +45,7 @@ impl CachedStatus {
             ip: pod.status.pod_ip,
             has_sandbox: false,
             restarts_all: false,
+            resize: Resize::unfinished(pod),
             generation: pod.meta.generation,
             progress: Progress::MayRun,
         }
