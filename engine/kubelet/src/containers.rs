@@ -37,7 +37,7 @@ impl PodWorker {
     }
 
     /// The n-th container cannot be started now. The sync goes on with the other containers.
-    pub(super) fn fail_start(&mut self, n: usize, reason: &'static str, message: Text, ctx: &mut Context<'_, '_>) {
+    pub(super) fn fail_start(&mut self, n: usize, reason: impl Into<Text>, message: Text, ctx: &mut Context<'_, '_>) {
         self.container_mut(n).set_failure(reason, message);
         self.syncs.fail(SyncError::Other);
         self.continue_sync(ctx);

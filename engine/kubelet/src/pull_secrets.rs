@@ -8,6 +8,7 @@
 //! Left out, in the limits as "credentials of a node": credential providers, and the node's own `config.json`.
 
 use base64::Engine;
+use base64::engine::general_purpose::{GeneralPurpose, NO_PAD, PAD};
 use base64::prelude::BASE64_STANDARD;
 use objects::{Key, Kind, Object, json};
 use protocol::assumption::AssumptionKind;
@@ -16,7 +17,7 @@ use protocol::image_registry::{Failure, Login};
 use protocol::kubelet::full_image_name;
 use serde_json::Value;
 
-use super::state::{Credential, PodWorker};
+use super::state::{AuthError, Credential, PodWorker};
 use super::{Context, Outcome, Purpose, images};
 use kernel::Duration;
 
@@ -24,25 +25,49 @@ use kernel::Duration;
 const DOCKER_INDEX: &str = "index.docker.io";
 
 /// The entries of a Secret. One of another type has none, and neither has one that is no JSON.
-fn read_credentials(secret: &Object) -> Vec<Credential> {
+fn read_credentials(secret: &Object) -> Result<Vec<Credential>, AuthError> {
     let content = json::to_json(secret);
-    let decode = |text: &Value| String::from_utf8(BASE64_STANDARD.decode(text.as_str()?).ok()?).ok();
-    let read_file = |key: &str| serde_json::from_str::<Value>(&decode(&content["data"][key])?).ok();
+    let read_file = |key: &str| {
+        let bytes = BASE64_STANDARD.decode(content["data"][key].as_str()?).ok()?;
+        serde_json::from_slice::<Value>(&bytes).ok()
+    };
     let entries = match content["type"].as_str() {
-        Some("kubernetes.io/dockerconfigjson") => read_file(".dockerconfigjson").map(|mut file| file["auths"].take()),
+        Some("kubernetes.io/dockerconfigjson") => {
+            read_file(".dockerconfigjson").and_then(|file| find_field(&file, "auths").cloned())
+        }
         Some("kubernetes.io/dockercfg") => read_file(".dockercfg"),
         _ => None,
     };
 
     let mut credentials = Vec::new();
     for (address, entry) in entries.iter().filter_map(Value::as_object).flatten() {
-        let both = decode(&entry["auth"]);
-        let separate = (entry["username"].as_str().unwrap_or(""), entry["password"].as_str().unwrap_or(""));
-        let (user, password) = both.as_deref().and_then(|both| both.split_once(':')).unwrap_or(separate);
-        let login = Login { user: user.into(), password: password.into() };
+        let read_text = |name| find_field(entry, name).and_then(Value::as_str).unwrap_or("");
+        let login = match read_text("auth") {
+            "" => Login { user: read_text("username").into(), password: read_text("password").into() },
+            auth => decode_auth(auth)?,
+        };
         credentials.push(Credential { secret: secret.meta().uid, scope: read_scope(address), login });
     }
-    credentials
+    Ok(credentials)
+}
+
+/// Go matches the names of JSON fields in any case.
+fn find_field<'a>(object: &'a Value, name: &str) -> Option<&'a Value> {
+    object.as_object()?.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value)
+}
+
+/// Padding is optional, and Go's decoder skips line breaks. Kubernetes: decodeDockerConfigFieldAuth.
+fn decode_auth(auth: &str) -> Result<Login, AuthError> {
+    let padding = if auth.trim_end().ends_with('=') { PAD } else { NO_PAD };
+    let decoder = GeneralPurpose::new(&base64::alphabet::STANDARD, padding.with_decode_allow_trailing_bits(true));
+    let Ok(bytes) = decoder.decode(auth.replace(['\r', '\n'], "")) else {
+        let is_foreign = |c: char| !c.is_ascii_alphanumeric() && !"+/=\r\n".contains(c);
+        return Err(AuthError::Base64(auth.find(is_foreign).or(auth.find('=')).unwrap_or(auth.len() - 1)));
+    };
+
+    let text = String::from_utf8_lossy(&bytes);
+    let (user, password) = text.split_once(':').ok_or(AuthError::NoColon)?;
+    Ok(Login { user: user.into(), password: password.into() })
 }
 
 /// `https://index.docker.io/v1/` is `index.docker.io`. Kubernetes: BasicDockerKeyring.Add.
@@ -125,7 +150,7 @@ impl PodWorker {
         secrets.replies += 1;
         match result {
             Ok(answer) => {
-                secrets.known.insert(name, answer.object().map_or(Vec::new(), |secret| read_credentials(secret)));
+                secrets.known.insert(name, answer.object().map_or(Ok(Vec::new()), |secret| read_credentials(secret)));
             }
             // A real kubelet would still have the Secret in its cache.
             Err(status) if status.code != 404 && secrets.known.contains_key(&name) => {}
@@ -135,6 +160,12 @@ impl PodWorker {
             }
         }
         self.read_next_pull_secret(ctx);
+    }
+
+    /// One entry that cannot be read fails all pulls of the pod, whatever its registry. Kubernetes: MakeDockerKeyring.
+    pub(super) fn find_auth_error(&self) -> Option<AuthError> {
+        let secrets = self.pull_secrets.as_deref()?;
+        self.list_pull_secrets().find_map(|name| secrets.known.get(name)?.as_ref().err().copied())
     }
 
     /// The credential with which a pull of an image succeeds; `None` if it needs none and the pod has none.
@@ -160,7 +191,7 @@ impl PodWorker {
         let Some(secrets) = self.pull_secrets.as_deref() else { return Vec::new() };
         let full_name = full_image_name(image);
         let repository = images::any_tag(&full_name);
-        let all = || secrets.known.values().flatten();
+        let all = || secrets.known.values().flatten().flatten();
         let mut fitting = Vec::from_iter(all().filter(|it| covers(&it.scope, repository)).cloned());
         if fitting.is_empty() && repository.starts_with("docker.io/") {
             fitting.extend(all().filter(|it| it.scope == DOCKER_INDEX).cloned());

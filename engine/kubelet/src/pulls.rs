@@ -51,6 +51,9 @@ impl PodWorker {
             self.event(EventType::Warning, "ErrImageNeverPull", why.clone(), n, ctx);
             return self.refuse_image(n, "ErrImageNeverPull", why, ctx);
         }
+        if let Some(error) = self.find_auth_error() {
+            return self.refuse_image(n, &error.to_string(), error.to_string(), ctx);
+        }
         if self.find_failed_pull(&image).is_some_and(|failed| failed.backoff.waits_since_step(&(), ctx.out.now())) {
             return self.wait_for_image(n, ctx);
         }
@@ -72,7 +75,8 @@ impl PodWorker {
         }
         let Some(proven) = ctx.images.find_credentials(&image) else { return true };
         let own = self.list_credentials(&image);
-        proven.iter().any(|known| own.iter().any(|it| it.secret == known.secret || it.login == known.login))
+        self.find_auth_error().is_none()
+            && proven.iter().any(|known| own.iter().any(|it| it.secret == known.secret || it.login == known.login))
     }
 
     fn pull_policy(&self, n: usize) -> Option<&str> {
@@ -80,9 +84,9 @@ impl PodWorker {
     }
 
     /// Fails without a pull; the next sync of the pod checks again.
-    fn refuse_image(&mut self, n: usize, reason: &'static str, message: String, ctx: &mut Context<'_, '_>) {
+    fn refuse_image(&mut self, n: usize, reason: &str, message: String, ctx: &mut Context<'_, '_>) {
         self.event(EventType::Warning, "Failed", format!("Error: {reason}"), n, ctx);
-        self.fail_start(n, reason, message.into(), ctx);
+        self.fail_start(n, reason.to_owned(), message.into(), ctx);
     }
 
     /// Starts the pull whose turn has come.

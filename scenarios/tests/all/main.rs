@@ -86,6 +86,7 @@ mod protobuf;
 mod protocol;
 mod publishing;
 mod pull_requests;
+mod pull_secrets;
 #[cfg(unix)]
 mod reading;
 #[cfg(unix)]

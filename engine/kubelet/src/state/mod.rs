@@ -29,7 +29,7 @@ pub(crate) use self::notices::{KeptNotice, Notices};
 pub(crate) use self::pod::{Component, PodTermination, PodWorker, Rejection, Reported, Service, Stage};
 pub(crate) use self::prober::Prober;
 pub(crate) use self::probes::{Health, HealthOverride, Probes};
-pub(crate) use self::pull_secrets::{Credential, PullSecrets};
+pub(crate) use self::pull_secrets::{AuthError, Credential, PullSecrets};
 pub(crate) use self::resize::Resize;
 pub(crate) use self::status::{CachedStatus, Progress, Reporting};
 pub(crate) use self::sync::{Action, ActiveSync, KillReason, Pull, Step, SyncError, Syncs, Work};
