@@ -317,7 +317,7 @@ impl ApiServer {
         let group = options.unread.filter(|_| options.fields.is_none()).map(|unread| unread.group);
         let known = group.and_then(|group| self.working.counted.get(&group));
         let counted = known.filter(|(at, _)| out.now().since(*at) < COUNTED).copied();
-        let counted = counted.unwrap_or_else(|| (out.now(), self.selection(request, options)));
+        let counted = counted.unwrap_or_else(|| (out.now(), self.selection(kind, &request.key.namespace, options)));
         self.working.counted.extend(group.map(|group| (group, counted)));
         let Selection { compared, returned } = counted.1;
 
@@ -343,9 +343,25 @@ impl ApiServer {
         true
     }
 
-    fn selection(&self, request: &Request, options: &ListOptions) -> Selection {
-        let kind = request.kind;
-        let namespace = &request.key.namespace;
+    /// The memory that the selected objects would take in a client, if that is more than `limit`. [bytes]
+    #[doc(hidden)]
+    pub fn find_memory_above(
+        &self,
+        limit: u64,
+        (kind, namespace): (Kind, &objects::Name),
+        options: &ListOptions,
+        setup: &Setup,
+    ) -> Option<u64> {
+        let costs = &setup.profile.api.work;
+        // This spares nearly all clients the selection.
+        if memory_of(kind, self.cache.stock(kind), costs) <= limit {
+            return None;
+        }
+        let bytes = memory_of(kind, self.selection(kind, namespace, options).returned, costs);
+        (bytes > limit).then_some(bytes)
+    }
+
+    fn selection(&self, kind: Kind, namespace: &objects::Name, options: &ListOptions) -> Selection {
         let selects = options.labels.is_some() || options.fields.is_some();
         let mut all = Selection { compared: 0, returned: self.cache.stock(kind) };
         if selects || !namespace.is_empty() {

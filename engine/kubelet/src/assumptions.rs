@@ -7,9 +7,9 @@
 use container::images::{Images, PullOutcome, Start};
 use k8s_openapi::api::core::v1 as api;
 use kernel::Duration;
-use objects::Kind;
 use objects::pod_terms::with_tag;
 use objects::quantity::Quantity;
+use objects::{Kind, Node};
 use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
 use protocol::kubelet::ProbeKind;
 
@@ -53,6 +53,7 @@ impl PodWorker {
     /// The n-th container has started, and its end is planned.
     pub(super) fn report_start(&self, n: usize, ctx: &mut Context<'_, '_>) {
         self.report_read_only_root(n, ctx);
+        self.report_image_architecture(n, ctx);
         let Some(spec) = self.undescribed_spec(n, ctx) else { return };
         self.report_memory(n, spec, ctx);
         let is_mounted = |volume: &&api::Volume| spec.volume_mounts.iter().flatten().any(|it| it.name == volume.name);
@@ -90,6 +91,25 @@ impl PodWorker {
             Some(true) => {}
         }
         self.report_checks(n, spec, ctx);
+    }
+
+    /// Reports if something suggests that the image of the n-th container is not built for its node.
+    fn report_image_architecture(&self, n: usize, ctx: &mut Context<'_, '_>) {
+        let labels = &ctx.setup.nodes[ctx.index as usize].labels;
+        let label = labels.iter().find(|(key, _)| &**key == Node::ARCHITECTURE_LABEL);
+        let Some((_, architecture)) = label else { return };
+        let image = &*self.locate(n).1.image;
+
+        let is_named_otherwise = &**architecture != Node::X86 && image.contains(Node::X86);
+        // Official images are built for all usual architectures, and the nodes of a derived cluster are made up.
+        let is_official = || ctx.setup.kubelet.images.outline(image).is_some() && images::is_from_its_makers(image);
+        let has_moved = ctx.precedents.ran_only_elsewhere(self.pod(), architecture)
+            && !ctx.setup.kubelet.programs_work
+            && !is_official();
+        if is_named_otherwise || has_moved {
+            let report = self.assumption(n, AssumptionKind::ImageArchitecture);
+            report.subject(image).detail(&**architecture).report(ctx.out);
+        }
     }
 
     /// The end of the n-th container's program is predicted, not simulated. `code`: its exit code, if it ends.

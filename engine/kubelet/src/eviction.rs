@@ -8,6 +8,7 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/eviction/{eviction_manager,helpers}.go.
 //! Left out, in the limits as "Inodes": their thresholds.
+//! Left out, with the assumption `process-ids`: the processes of a container beyond its first.
 //! Left out, with the assumption `node-setting`: the kernel's memory notification (off by default).
 //! Left out, not visible in a run: the ranking for a separate image filesystem (nodes have one disk).
 
@@ -39,6 +40,8 @@ const IMMEDIATE: u64 = 1;
 pub(super) struct Evictions {
     /// The amounts that would be available without the usage of pods and images.
     bases: BTreeMap<Signal, i64>,
+    /// While process IDs are limited: the processes that were not counted when that began. See `process_ids`.
+    pub(super) further_processes: Option<i64>,
     /// What programs have written to folders of the node, by path. [bytes]
     pub(super) folders: BTreeMap<Name, i64>,
     /// Whether programs have written much, or a fault has taken space, so that writes may fill the disk.
@@ -67,8 +70,8 @@ impl Evictions {
 
     /// The process ended; the state of the machine stays.
     pub(super) fn forget(&mut self) {
-        let Evictions { bases, folders, watches_disk, .. } = std::mem::take(self);
-        *self = Evictions { bases, folders, watches_disk, ..Evictions::default() };
+        let Evictions { bases, further_processes, folders, watches_disk, .. } = std::mem::take(self);
+        *self = Evictions { bases, further_processes, folders, watches_disk, ..Evictions::default() };
     }
 }
 
@@ -76,6 +79,7 @@ impl Kubelet {
     /// Sets the available amounts; an empty map ends the pressure.
     pub fn press(&mut self, left: &BTreeMap<Signal, Amount>, setup: &Setup, now: Instant) {
         self.evictions.bases.clear();
+        self.evictions.further_processes = left.contains_key(&Signal::Pid).then(|| self.count_further_processes());
         for (signal, amount) in left {
             let base = amount.of(self.capacity(*signal, setup)).saturating_add(self.used(*signal, now));
             self.evictions.bases.insert(*signal, base);
@@ -180,6 +184,9 @@ impl Kubelet {
         let seen = due.iter().find(|n| thresholds[**n].signal.resource() == threshold.signal.resource());
         let observed = seen.and_then(|n| Some((thresholds[*n], observed[*n]?)));
         let victim = self.candidates(threshold.signal, now).into_iter().find(|victim| !self.is_critical(victim.uid))?;
+        if threshold.signal == Signal::Pid {
+            self.check_victim_of_process_ids(victim.uid, out);
+        }
         let grace = if threshold.grace == Duration::ZERO { IMMEDIATE } else { self.soft_grace(victim.uid, setup) };
         self.with_worker(victim.uid, setup, out, |worker, ctx| worker.evict(&threshold, observed, grace, ctx));
         Some(victim.uid)
@@ -256,7 +263,7 @@ impl Kubelet {
         candidates
     }
 
-    fn is_critical(&self, uid: Uid) -> bool {
+    pub(super) fn is_critical(&self, uid: Uid) -> bool {
         self.pods.get(&uid).is_some_and(|worker| static_pods::is_critical(pod_of(&worker.object)))
     }
 

@@ -67,6 +67,7 @@ mod ports;
 mod precedents;
 mod preemption;
 pub mod probes;
+mod process_ids;
 pub mod program;
 pub mod program_override;
 pub mod program_timing;
@@ -631,8 +632,9 @@ impl Kubelet {
                 worker.report_component(self.index, setup, ctx.out);
             }
         });
+        let out = ctx.out;
+        self.check_process_ids(setup, out);
         if found && self.network.awaits_agent() {
-            let out = ctx.out;
             self.look_for_agent(uid, setup, out);
         }
     }

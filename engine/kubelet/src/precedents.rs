@@ -13,7 +13,7 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1 as api;
 use kernel::{Duration, Instant};
 use objects::pod_workload::Workload;
-use objects::{ContainerState, Object, Pod, PodSpec, condition};
+use objects::{ContainerState, Name, Object, Pod, PodSpec, condition};
 use protocol::kubelet::ProbeKind;
 use protocol::setup::Setup;
 
@@ -45,18 +45,25 @@ struct Precedent {
     ready: Vec<(Arc<PodSpec>, usize)>,
     /// For each pod, the time from the start of its last container until all were ready, in ascending order. [s]
     starts: Vec<u64>,
+    /// Those of the nodes on which containers were ready.
+    architectures: BTreeSet<Name>,
 }
 
 impl Precedents {
     pub fn of(objects: &[Arc<Object>]) -> Self {
         let mut all: BTreeMap<Workload, Precedent> = BTreeMap::new();
         let founded = objects.iter().filter_map(|object| object.as_node()).map(|node| node.meta.created).min();
+        let nodes = objects.iter().filter_map(|object| object.as_node());
+        let architectures = BTreeMap::from_iter(nodes.map(|node| (&*node.meta.name, Name::from(node.architecture()))));
         for pod in objects.iter().filter_map(|object| object.as_pod()) {
             let precedent = all.entry(Workload::of(&pod.meta)).or_default();
             precedent.starts.extend(start(pod, founded));
             for (n, container) in containers(&pod.spec.api).enumerate() {
                 let mut statuses = pod.status.init_containers.iter().chain(pod.status.containers.iter());
                 let is_ready = statuses.any(|status| *status.name == *container.name && status.ready);
+                if is_ready && let Some(architecture) = pod.node.as_deref().and_then(|node| architectures.get(node)) {
+                    precedent.architectures.insert(architecture.clone());
+                }
                 if is_ready && !precedent.has(&pod.spec.api, container) {
                     precedent.ready.push((pod.spec.clone(), n));
                 }
@@ -89,6 +96,11 @@ impl Precedents {
     /// Whether the same container was ready in the pod's workload.
     pub(crate) fn was_ready(&self, pod: &Pod, container: &api::Container) -> bool {
         self.of_pod(pod).is_some_and(|precedent| precedent.has(&pod.spec.api, container))
+    }
+
+    /// Whether the pod's workload was ready, but on no node of this architecture.
+    pub(crate) fn ran_only_elsewhere(&self, pod: &Pod, architecture: &str) -> bool {
+        self.of_pod(pod).is_some_and(|it| !it.architectures.is_empty() && !it.architectures.contains(architecture))
     }
 
     fn of_pod(&self, pod: &Pod) -> Option<&Precedent> {

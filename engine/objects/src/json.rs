@@ -446,7 +446,8 @@ fn node_status(node: &Node) -> Value {
     }
     // The kubelet reports these; a node without an address has not had a report yet.
     let known = status.internal_ip.is_some();
-    let of = |text: &'static str| if known { text } else { "" };
+    let of = |text| if known { text } else { "" };
+    let kernel = format!("6.1.0-28-{}", node.architecture());
     let id = |n: u64| match known {
         true => {
             Uid::random(u128::from(hash_words(&[hash_bytes(node.meta.name.as_bytes()), n])) * (1 << 61 | 1)).to_string()
@@ -457,8 +458,9 @@ fn node_status(node: &Node) -> Value {
     map.insert(
         "nodeInfo".into(),
         json!({
-            "architecture": of("amd64"), "bootID": id(1), "containerRuntimeVersion": of("containerd://2.1.4"),
-            "kernelVersion": of("6.1.0-28-amd64"), "kubeProxyVersion": "", "kubeletVersion": of("v1.36.2"),
+            "architecture": of(node.architecture()), "bootID": id(1),
+            "containerRuntimeVersion": of("containerd://2.1.4"),
+            "kernelVersion": of(kernel.as_str()), "kubeProxyVersion": "", "kubeletVersion": of("v1.36.2"),
             "machineID": id(2).replace('-', ""), "operatingSystem": of("linux"),
             "osImage": of("Debian GNU/Linux 12 (bookworm)"), "systemUUID": id(3),
         }),

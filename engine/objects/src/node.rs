@@ -60,6 +60,16 @@ pub struct NodeImage {
 }
 
 #[doc(hidden)]
+impl Node {
+    pub const ARCHITECTURE_LABEL: &str = "kubernetes.io/arch";
+    pub const X86: &str = "amd64";
+
+    pub fn architecture(&self) -> &str {
+        self.meta.labels.get(Self::ARCHITECTURE_LABEL).map_or(Self::X86, |label| &**label)
+    }
+}
+
+#[doc(hidden)]
 impl NodeStatus {
     /// The disks that the kubelet has mounted or is about to mount, in order.
     pub fn volumes_in_use(&self) -> impl Iterator<Item = &str> {

@@ -155,6 +155,18 @@ pub enum AssumptionKind {
     LocalEtcd,
     /// A file of jobs has a column that is not read.
     UnreadColumn,
+    /// The process IDs of a node are limited, and processes that are not counted would make a difference.
+    ProcessIds,
+    /// A client would check the certificate of a pod.
+    PodCertificate,
+    /// A program asks for the architecture of a node that is not labelled as x86. The subject is the node's name.
+    Architecture,
+    /// An image starts on a node of an architecture for which it may not be built.
+    ImageArchitecture,
+    /// A client of the API is served with the token of a ServiceAccount that was deleted.
+    ClientToken,
+    /// The objects that a client of the API reads may not fit in its memory.
+    ClientMemory,
 }
 
 /// An assumption that a run has made.

@@ -4,13 +4,16 @@
 //! read them. A client begins within two seconds of its pod's first container, and ends with it.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/client-go/tools/cache/reflector.go.
-//! Left out, in the limits as "The caches of `api_clients`": their memory in the pod; a link that is cut while a list
-//! is in progress, or to only some of the servers.
+//! Left out, with the assumption `client-memory`: the memory of the objects in the pod.
+//! Left out, with the assumption `client-token`: that a token ends with its ServiceAccount.
+//! Left out, in the limits as "The pods of `api_clients`": a link that is cut while a list is in progress, or to only
+//! some of the servers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::World;
+use super::assumptions::clients::TokenOwner;
 use super::balancer::SILENCE;
 use super::rest::Part;
 use crate::packet_path::{DIAL_TIMEOUT, FirstPacket, Sender, is_cut_between};
@@ -33,6 +36,8 @@ use protocol::user::User;
 const MAX_GROUPS: usize = 100;
 /// Interval at which the running pods are found.
 const LOOK: Duration = Duration::from_secs(1);
+/// Interval at which the size of what they read is compared with their memory.
+const MEMORY_CHECK: Duration = Duration::from_secs(10);
 /// Time after which the first packet of a connection is sent again; it doubles.
 const RESEND: Duration = Duration::from_secs(1);
 /// Where client-go's InClusterConfig reads the token.
@@ -52,6 +57,7 @@ pub(super) struct Group {
     nodes: BTreeMap<Name, u32>,
     started: u32,
     figures: ApiClientsFigures,
+    next_memory_check: Instant,
     stopped: bool,
 }
 
@@ -60,6 +66,7 @@ struct Client {
     node: u32,
     pod: Uid,
     user: Arc<User>,
+    token: Option<TokenOwner>,
     /// The number of its latest request.
     number: u64,
     sent: Instant,
@@ -135,6 +142,7 @@ impl World {
             nodes: BTreeMap::new(),
             started: 0,
             figures: ApiClientsFigures::default(),
+            next_memory_check: self.now,
             stopped: false,
         });
         let group = self.api_clients.len() as u8 - 1;
@@ -176,14 +184,20 @@ impl World {
         let known = all.nodes.len();
         all.nodes.extend((0..).zip(&self.setup.nodes).skip(known).map(|(number, node)| (node.name.clone(), number)));
         let mut before = std::mem::take(&mut all.of_pod);
-        for pod in pods.iter().filter_map(|object| object.as_pod()) {
+        let mut running = Vec::new();
+        for object in &pods {
+            let Some(pod) = object.as_pod() else { continue };
+            let all = &mut self.api_clients[usize::from(group)];
             let Some(node) = pod.node.as_ref().and_then(|name| all.nodes.get(name)).copied() else { continue };
             let uid = pod.meta.uid;
             let Some(since) = self.kubelets[node as usize].pod_runs_since(uid) else { continue };
+            running.push((node, object));
             if before.get(&uid).is_some_and(|(_, known)| *known == since) {
                 all.of_pod.extend(before.remove_entry(&uid));
                 continue;
             }
+            let token = self.find_token_owner(pod);
+            let all = &mut self.api_clients[usize::from(group)];
             all.started = (all.started + 1) & LOW as u32;
             let client = all.started;
             let namespace = &pod.meta.namespace;
@@ -192,14 +206,29 @@ impl World {
             let number = MARK | u64::from(group) << 48 | u64::from(client) << 24;
             let sent = self.now;
             let reflector = Reflector::default();
-            let new =
-                Client { node, pod: uid, user, number, sent, version: None, watches: false, silent: None, reflector };
+            let new = Client {
+                node,
+                pod: uid,
+                user,
+                token,
+                number,
+                sent,
+                version: None,
+                watches: false,
+                silent: None,
+                reflector,
+            };
             all.clients.insert(client, new);
             all.of_pod.insert(uid, (client, since));
             let wait = Duration::from_nanos(self.setup.rng("api-client", "start", "", number).below(LOOK.as_nanos()));
             out.after(wait, Event::ApiClients(ApiClientsEvent::Due { group, client }));
         }
+        let all = &mut self.api_clients[usize::from(group)];
         let ended: Vec<Client> = before.into_values().filter_map(|(client, _)| all.clients.remove(&client)).collect();
+        if all.figures.answered > 0 && all.next_memory_check <= self.now {
+            all.next_memory_check = self.now + MEMORY_CHECK;
+            self.check_client_memory(&spec, &running);
+        }
         ended.into_iter().for_each(|client| self.unwatch(client.number));
         self.end_silent_watches(group, out);
     }
@@ -366,6 +395,10 @@ impl World {
                     client.watches = all.spec.every.is_none();
                     if let Some(every) = all.spec.every {
                         out.at(client.sent + every, Event::ApiClients(ApiClientsEvent::Due { group, client: own }));
+                    }
+                    if let Some(owner) = client.token.clone() {
+                        let spec = all.spec.clone();
+                        self.check_token(&spec, &owner);
                     }
                 }
                 Err(status) => self.client_failed(number, Some(status), out),

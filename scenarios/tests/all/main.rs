@@ -129,6 +129,7 @@ mod test_workflow;
 mod theme;
 mod titles;
 mod tools;
+mod unread_inputs;
 mod urls;
 mod verdicts;
 mod volume_expansion;

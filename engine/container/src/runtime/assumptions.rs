@@ -1,6 +1,7 @@
 //! What programs accept and do not simulate. The host reports it as an assumption of the run.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::{Container, System};
 
@@ -13,6 +14,12 @@ impl Container {
     pub fn take_assumptions(&mut self) -> BTreeMap<String, &'static str> {
         std::mem::take(&mut self.assumptions)
     }
+
+    /// The machines whose architecture programs have asked for since the last call. `None` is the container's own.
+    #[doc(hidden)]
+    pub fn take_architecture_reads(&mut self) -> Vec<Option<Arc<str>>> {
+        std::mem::take(&mut self.architecture_reads)
+    }
 }
 
 impl System<'_> {
@@ -21,6 +28,15 @@ impl System<'_> {
         if self.container.assumptions.len() < MAX_WAITING {
             self.container.assumptions.insert(feature.into(), assumed);
         }
+    }
+
+    /// The architecture of every machine. Only the host knows whether a node is meant to have another one.
+    pub(crate) fn read_architecture(&mut self) -> &'static str {
+        let machine = self.container.files.current_machine().cloned();
+        if !self.container.architecture_reads.contains(&machine) {
+            self.container.architecture_reads.push(machine);
+        }
+        "x86_64"
     }
 
     /// Reports an option or a directive of this program that has no effect.

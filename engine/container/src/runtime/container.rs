@@ -95,6 +95,8 @@ pub struct Container {
     pub(crate) callers: Vec<(u64, Pid)>,
     /// See [`Container::take_assumptions`].
     pub(crate) assumptions: BTreeMap<String, &'static str>,
+    /// See [`Container::take_architecture_reads`].
+    pub(crate) architecture_reads: Vec<Option<Arc<str>>>,
     pub(crate) notices: Vec<ReportedNotice>,
     pub(crate) journal: Option<Box<Journal>>,
     pub(crate) nodes: NodeRequests,
@@ -130,6 +132,7 @@ impl Container {
             unlisted: Unlisted::Missing,
             callers: Vec::new(),
             assumptions: BTreeMap::new(),
+            architecture_reads: Vec::new(),
             notices: Vec::new(),
             journal: None,
             nodes: NodeRequests::default(),

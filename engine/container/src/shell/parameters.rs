@@ -76,7 +76,7 @@ impl State {
             "UID" | "EUID" if bash => number(system.user().uid.into()),
             "HOSTNAME" if self.dialect != Dialect::Dash => Some(system.hostname().to_owned()),
             "BASH_VERSION" if bash => Some("5.2.15(1)-release".into()),
-            "HOSTTYPE" if bash => Some("x86_64".into()),
+            "HOSTTYPE" if bash => Some(system.read_architecture().into()),
             "OSTYPE" if bash => Some("linux-gnu".into()),
             "IFS" if self.variables.find(name).is_none() => Some(" \t\n".into()),
             _ => None,

@@ -115,13 +115,17 @@ impl Kubelet {
                     refusal
                 }
                 PortState::Socket(n) => {
+                    worker.report_unchecked_certificate(&request, ctx);
                     let inside = worker.inside_mut(n).expect("a container with a socket is open");
                     let id = inside.container.serve(port, request).expect("a socket takes requests");
                     inside.served.insert(id, from);
                     inside.is_only_observed = false;
                     return worker.take_turn(n, ctx);
                 }
-                PortState::Described(n) | PortState::Assumed(n) => Reply::Http(worker.assumed_reply(n, &request.path)),
+                PortState::Described(n) | PortState::Assumed(n) => {
+                    worker.report_unchecked_certificate(&request, ctx);
+                    Reply::Http(worker.assumed_reply(n, &request.path))
+                }
                 PortState::Closed | PortState::NotListening => Reply::Failed(NetError::Refused),
             };
             ctx.out.after(Duration::ZERO, Event::Inside(Box::new(InsideEvent::Answer(from, reply))));

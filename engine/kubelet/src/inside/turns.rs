@@ -120,6 +120,10 @@ impl PodWorker {
         for (feature, assumed) in inside.container.take_assumptions() {
             self.assumption(n, AssumptionKind::ProgramFeature).subject(feature).detail(assumed).report(ctx.out);
         }
+        if !inside.container.take_architecture_reads().is_empty() {
+            let node = &ctx.setup.nodes[ctx.index as usize].name;
+            self.assumption(n, AssumptionKind::Architecture).subject(&**node).report(ctx.out);
+        }
         let overruns = inside.container.take_overruns();
         let program = &mut self.container_mut(n).program;
         program.printed = printed;

@@ -1,10 +1,12 @@
 //! Whether a port speaks TLS, as the description of an image or a simulated server says.
 //!
 //! Models: the answers of Go's net/http to a client with the other scheme.
+//! Left out, with the assumption `pod-certificate`: the certificate of such a port.
 
-use container::{HttpReply, NetError, Reply};
+use container::{HttpReply, HttpRequest, NetError, Reply};
 use k8s_openapi::api::core::v1 as api;
-use protocol::assumption::AssumptionKind;
+use objects::Kind;
+use protocol::assumption::{AssumptionKind, object_name};
 use protocol::kubelet::{Outcome, ProbeKind};
 
 use super::port_of;
@@ -45,7 +47,15 @@ impl PodWorker {
         }
     }
 
-    /// The same for a probe of the n-th container.
+    /// The pod takes a request. Reports it if its client would have checked the pod's certificate.
+    pub(crate) fn report_unchecked_certificate(&self, request: &HttpRequest, ctx: &mut Context<'_, '_>) {
+        if request.tls && request.headers.iter().any(|(name, _)| name == ":cacert") {
+            let report = AssumptionKind::PodCertificate.about(object_name(Kind::Pod, &self.object.key()));
+            report.subject(&request.host).report(ctx.out);
+        }
+    }
+
+    /// As [`PodWorker::refuse_scheme`], for a probe of the n-th container.
     pub(super) fn refuse_probe(&self, n: usize, probe: &api::Probe, ctx: &Context<'_, '_>) -> Option<Outcome> {
         if probe.http_get.is_none() && probe.grpc.is_none() {
             return None;

@@ -1,13 +1,14 @@
 //! Collects the assumptions that a run makes, and finds those that only the whole cluster shows. Nothing here changes a
-//! run. `load` has those of traffic and metrics.
+//! run. `load` has those of traffic and metrics, `clients` those of `api_clients`.
 
+pub(super) mod clients;
 mod load;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::World;
 use crate::faults::Fault;
-use objects::{Key, Kind};
+use objects::{Key, Kind, Node};
 use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
 use protocol::image_registry::Trouble;
 use protocol::process::Process;
@@ -34,7 +35,15 @@ impl Assumptions {
 
 impl World {
     /// Notes an assumption, unless it is known for its subject, or concerns a program that comes with the cluster.
-    pub fn report_assumption(&mut self, report: AssumptionReport) {
+    pub fn report_assumption(&mut self, mut report: AssumptionReport) {
+        // A program cannot know the label of its node.
+        if report.shortcut == AssumptionKind::Architecture {
+            let node = self.object(Kind::Node, &Key::new("", &report.subject));
+            match node.as_ref().and_then(|node| node.as_node()).map(Node::architecture) {
+                None | Some(Node::X86) => return,
+                Some(other) => report.detail = other.to_owned(),
+            }
+        }
         if report.shortcut == AssumptionKind::MissingProgram && !report.image.is_empty() {
             self.assumptions.missing = (self.assumptions.missing.0 + 1, report.subject.clone());
         }

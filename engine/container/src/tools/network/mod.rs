@@ -2,7 +2,8 @@
 //!
 //! Names and connections are the host's: [`crate::Request`]. A name is first looked for in `/etc/hosts`. What HTTP
 //! requests cannot say otherwise is in headers whose names begin with a colon: `:insecure` (the certificate is not
-//! checked), `:cacert` and `:cert` (PEM texts), `:address` (the server's IP address, whatever its name).
+//! checked), `:cacert` (it is checked, with these PEM texts or else the system's authorities), `:cert` (a PEM text),
+//! `:address` (the server's IP address, whatever its name).
 
 mod addresses;
 mod curl;

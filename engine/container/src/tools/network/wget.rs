@@ -345,7 +345,7 @@ pub(super) fn trust(system: &mut System<'_>, insecure: bool, authority: Option<&
     let named = ["CURL_CA_BUNDLE", "SSL_CERT_FILE"].into_iter().find_map(|name| system.vars().get(name));
     let named = named.map(|path| path.to_string());
     let text = authority.or(named.as_deref()).and_then(|path| system.files().read(path).ok());
-    text.map(|text| (":cacert".to_owned(), String::from_utf8_lossy(&text).into_owned())).into_iter().collect()
+    vec![(":cacert".to_owned(), text.map_or(String::new(), |text| String::from_utf8_lossy(&text).into_owned()))]
 }
 
 pub(super) fn header<'a>(reply: &'a HttpReply, name: &str) -> Option<&'a str> {

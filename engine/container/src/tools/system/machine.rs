@@ -1,6 +1,7 @@
 //! `uname`, `uptime`, `free`, `nproc` and others about the machine.
 //!
 //! Models: busybox coreutils/uname.c, procps/uptime.c, free.c; procps-ng 4.0. The load is not simulated: it is 0.
+//! Left out, with the assumption `architecture`: machines other than x86.
 
 use crate::tools::date::local_stamp;
 use crate::tools::human_busybox;
@@ -11,7 +12,8 @@ use crate::{Fd, System};
 const RELEASE: &str = "6.1.0";
 
 pub(super) fn arch(system: &mut System<'_>) -> Result<i32, i32> {
-    system.print("x86_64\n");
+    let architecture = system.read_architecture();
+    system.print(format!("{architecture}\n"));
     Ok(0)
 }
 
@@ -39,7 +41,7 @@ pub(super) fn uname(system: &mut System<'_>) -> Result<i32, i32> {
         ("n", &host),
         ("r", RELEASE),
         ("v", "#1 SMP PREEMPT_DYNAMIC"),
-        ("m", "x86_64"),
+        ("m", if options.has("m") || options.has("a") { system.read_architecture() } else { "" }),
         ("p", "unknown"),
         ("i", "unknown"),
         ("o", if system.is_gnu() { "GNU/Linux" } else { "Linux" }),

@@ -5,7 +5,7 @@ use wavetank_engine::assumption::AssumptionKind;
 use super::table::Row;
 
 /// They follow the rows of `table`, in the order of [`AssumptionKind`].
-pub(super) const ROWS: [Row; AssumptionKind::UnreadColumn as usize - AssumptionKind::SavedTolerations as usize] = [
+pub(super) const ROWS: [Row; AssumptionKind::ClientMemory as usize - AssumptionKind::SavedTolerations as usize] = [
     Row {
         kind: AssumptionKind::NodePath,
         id: "node-path",
@@ -109,5 +109,65 @@ pub(super) const ROWS: [Row; AssumptionKind::UnreadColumn as usize - AssumptionK
         what: "the column `{subject}` of {object} is not read",
         assumed: "it is assumed not to matter",
         setting: Some("`columns` of `submit_jobs`"),
+    },
+    Row {
+        kind: AssumptionKind::ProcessIds,
+        id: "process-ids",
+        when: "`node_pressure` limits the process IDs of a node, and the processes of simulated programs would use \
+               them up, decide whether a threshold is crossed, or have another pod evicted.",
+        then: "Each container takes one process ID.",
+        what: "{object} has limited process IDs, and the processes in its pods would {detail}",
+        assumed: "each container is assumed to take only one",
+        setting: Some("`pids` of `node_pressure`, with the number that is really left"),
+    },
+    Row {
+        kind: AssumptionKind::PodCertificate,
+        id: "pod-certificate",
+        when: "`curl` or GNU `wget` sends a request by HTTPS to a pod, and is not told to skip the check of the \
+               certificate.",
+        then: "The client accepts the certificate, also if it has expired or is for another name.",
+        what: "the certificate of {object} for {subject} is not checked",
+        assumed: "it is assumed to be unexpired, for that name, and from an authority that the client trusts",
+        setting: Some("`curl -k` or `wget --no-check-certificate`, if the certificate does not matter"),
+    },
+    Row {
+        kind: AssumptionKind::Architecture,
+        id: "architecture",
+        when: "A program reads `uname -m`, `arch` or `$HOSTTYPE` on a node whose label `kubernetes.io/arch` is not \
+               `amd64`.",
+        then: "The program finds an x86 machine.",
+        what: "{object} asks for the architecture of node/{subject}, which has the label kubernetes.io/arch={detail}",
+        assumed: "the machine is assumed to be x86_64",
+        setting: None,
+    },
+    Row {
+        kind: AssumptionKind::ImageArchitecture,
+        id: "image-architecture",
+        when: "A container starts on a node whose `kubernetes.io/arch` its image may not be built for: the image is \
+               named after `amd64`, or it is not a known official image and its saved workload was ready only on \
+               other architectures.",
+        then: "The image runs there.",
+        what: "{object} starts on a node with the label kubernetes.io/arch={detail}",
+        assumed: "its image {subject} is assumed to be built for that architecture",
+        setting: Some("a `nodeSelector` for `kubernetes.io/arch`"),
+    },
+    Row {
+        kind: AssumptionKind::ClientToken,
+        id: "client-token",
+        when: "A request of `api_clients` succeeds after the pod's ServiceAccount was deleted or created anew.",
+        then: "The pod's token is still valid. A real API server answers 401 until the kubelet has replaced it.",
+        what: "the `api_clients` of {object} have tokens of a ServiceAccount {detail} that was deleted",
+        assumed: "the API server is assumed to accept them, and not to answer 401",
+        setting: Some("restart the pods after the account is created"),
+    },
+    Row {
+        kind: AssumptionKind::ClientMemory,
+        id: "client-memory",
+        when: "The objects that a pod of `api_clients` lists or watches would take more memory than its limit, or \
+               than its node has. The estimate is that for the API server's own cache.",
+        then: "The objects take no memory in the pod.",
+        what: "the `api_clients` of {object} read objects that would take {detail}",
+        assumed: "the pods are assumed not to be OOMKilled",
+        setting: Some("the annotation `wavetank.dev/memory`"),
     },
 ];

@@ -47,6 +47,9 @@ impl Hosts<'_> {
         for (feature, assumed) in self.station.machine.take_assumptions() {
             self.assume(&feature, assumed);
         }
+        for node in self.station.machine.take_architecture_reads().into_iter().flatten() {
+            self.world.report_assumption(AssumptionKind::Architecture.about(TERMINAL.to_owned()).subject(&*node));
+        }
 
         self.follow_node_files();
         requests
