@@ -90,21 +90,37 @@ fn operation_on_event(operation: &mut Value) {
 
 /// Converts the fields of an entry of `managedFields` to the version in which its manager wrote.
 pub fn fields_from_stored(api_version: &str, fields: &mut Value) {
-    let renamed = |fields: Option<&mut Value>, from: &str, to: &str| {
-        let Some(fields) = fields.and_then(Value::as_object_mut) else { return };
-        if let Some(below) = fields.remove(&format!("f:{from}")) {
-            fields.insert(format!("f:{to}"), below);
-        }
-    };
     match api_version {
-        EVENTS => EVENT.iter().for_each(|(new, old)| renamed(Some(&mut *fields), old, new)),
+        EVENTS => EVENT.iter().for_each(|(new, old)| rename_field(Some(&mut *fields), old, new)),
         AUTOSCALING => {
-            renamed(fields.get_mut("f:spec"), "metrics", "targetCPUUtilizationPercentage");
-            renamed(fields.get_mut("f:status"), "currentMetrics", "currentCPUUtilizationPercentage");
+            rename_field(fields.get_mut("f:spec"), "metrics", "targetCPUUtilizationPercentage");
+            rename_field(fields.get_mut("f:status"), "currentMetrics", "currentCPUUtilizationPercentage");
             // In v1 the reference has one manager.
             fields.pointer_mut("/f:spec/f:scaleTargetRef").into_iter().for_each(|target| *target = json!({}));
         }
         _ => {}
+    }
+}
+
+/// The reverse of [`fields_from_stored`].
+pub(crate) fn fields_to_stored(api_version: &str, fields: &mut Value) {
+    match api_version {
+        EVENTS => EVENT.iter().for_each(|(new, old)| rename_field(Some(&mut *fields), new, old)),
+        AUTOSCALING => {
+            rename_field(fields.get_mut("f:spec"), "targetCPUUtilizationPercentage", "metrics");
+            rename_field(fields.get_mut("f:status"), "currentCPUUtilizationPercentage", "currentMetrics");
+            if let Some(target) = fields.pointer_mut("/f:spec/f:scaleTargetRef") {
+                *target = json!({"f:apiVersion": {}, "f:kind": {}, "f:name": {}});
+            }
+        }
+        _ => {}
+    }
+}
+
+fn rename_field(fields: Option<&mut Value>, from: &str, to: &str) {
+    let Some(fields) = fields.and_then(Value::as_object_mut) else { return };
+    if let Some(below) = fields.remove(&format!("f:{from}")) {
+        fields.insert(format!("f:{to}"), below);
     }
 }
 

@@ -107,6 +107,7 @@ mod scales;
 mod script_functions;
 mod script_hints;
 mod serve;
+mod server_side_apply;
 mod shell;
 mod short_cuts;
 mod shown_outputs;

@@ -94,7 +94,7 @@ pub fn change(context: &mut Context<'_>, current: &Arc<Object>) -> Result<Write,
             return Err(unsupported());
         }
         Body::Patch(Patch::Json(kind, patch)) => {
-            let mut present = api_json::to_json(current);
+            let mut present = super::sent_managers::object_to_patch(current, patch);
             if defined(context.cache, request.kind).is_some() {
                 present["apiVersion"] = request.requested_version().into();
             }

@@ -2,12 +2,14 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/handlers/{patch,create,update}.go
 //! (applyPatcher, managerOrUserAgent), staging/src/k8s.io/apimachinery/pkg/apis/meta/v1/validation.
+//! Left out, in the limits as "an object without managers": skipnonapplied.go, except for a Scale.
 
 use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{Context, Write, custom, known, status, strategy};
+use super::sent_managers::{self, Sent};
+use super::{Context, Write, custom, known, last_applied, status, strategy};
 use crate::write::Refused;
 use manifests::validation::applied_custom;
 use objects::custom::Schema;
@@ -15,7 +17,7 @@ use objects::decode::Decoded;
 use objects::managed_fields::{Conflicts, Managers, Operation, Type, Writer};
 use objects::{Kind, Object, decode, json as api_json};
 use protocol::client::Agent;
-use protocol::request::{Answer, Body, Patch, Request, Subresource, Verb};
+use protocol::request::{Answer, Request, Subresource, Verb};
 use protocol::status::Status;
 
 /// The longest name of a manager. [bytes]
@@ -60,19 +62,34 @@ pub(super) fn applied(
     let request = context.request;
     let schema = custom::defined(context.cache, request.kind).map(|it| it.schema_of(request.requested_version()));
     check(request, schema, manifest)?;
-    let manifest = &*status::managed_part(context, manifest, current.is_none());
+    let managed = &*status::managed_part(context, manifest, current.is_none());
     let live = current.map_or(Value::Null, api_json::to_json);
     let managers = current.and_then(|current| current.meta().managers.clone()).unwrap_or_default();
     let of = Type::of(request.kind, schema);
-    let merged = managers.apply(&live, manifest, of, writer(context, Operation::Apply), force, context.now);
+    let writer = writer(context, Operation::Apply);
+    let apply = |force| managers.apply(&live, managed, of, writer.clone(), force, context.now);
+    let is_kubectl = &*writer.name == last_applied::KUBECTL;
+
+    let mut merged = apply(force);
+    // kubectl may take over the fields that are still as its client-side apply has stated them.
+    if let Err(conflicts) = &merged
+        && is_kubectl
+        && let Some(last) = last_applied::read(&live, writer.api_version)
+        && schema_error(request.kind, schema, &last).is_none()
+    {
+        merged = conflicts.clone().not_stated_in(&last, &live, of).map_or_else(|| apply(true), Err);
+    }
     let mut merged = merged.map_err(conflict)?;
+    if is_kubectl {
+        last_applied::update(&mut merged.object, manifest, writer.api_version);
+    }
+
     if let (None, Some(metadata)) = (current, merged.object["metadata"].as_object_mut()) {
         metadata.remove("resourceVersion");
     }
     super::strict::check_applied(context)?;
     if request.subresource == Subresource::None {
-        merged.managers =
-            merged.managers.releasing(&writer(context, Operation::Apply), strategy::unmanaged(request.kind));
+        merged.managers = merged.managers.releasing(&writer, strategy::unmanaged(request.kind));
     }
     context.managers = Some(Arc::new(merged.managers));
     Ok(merged.object)
@@ -182,16 +199,34 @@ pub(super) fn record(context: &mut Context<'_>, current: Option<&Arc<Object>>, w
     if !writes || old.is_none() && request.options.manager.is_none() || request.subresource == Subresource::Binding {
         return;
     }
-    // A reset may change nothing else.
-    if let (Write::Answer(Answer::Object(same)), true) = (&*write, old.is_some() && reset(request)) {
-        *write = Write::Put(Box::new((**same).clone()));
-    }
-    let Write::Put(next) = write else { return };
-    if reset(request) {
-        next.meta_mut().managers = None;
+    let sent = current.map_or(Sent::Nothing, |current| sent_managers::read(context, current));
+    // A write may change nothing but the managers.
+    if let Write::Answer(Answer::Object(same)) = write {
+        let managers = match &sent {
+            Sent::Nothing => old.map(|old| old.decoded()),
+            Sent::Reset => None,
+            Sent::Replacement(managers) => Some(managers.clone()),
+        };
+        let is_same = match (old, &managers) {
+            (Some(old), Some(managers)) => old.same_fields(managers),
+            (old, managers) => old.is_none() && managers.is_none(),
+        };
+        if !is_same {
+            let mut next = (**same).clone();
+            next.meta_mut().managers = managers.map(Arc::new);
+            *write = Write::Put(Box::new(next));
+        }
         return;
     }
-    let old = old.cloned().unwrap_or_default();
+    let Write::Put(next) = write else { return };
+    let old = match sent {
+        Sent::Nothing => old.cloned().unwrap_or_default(),
+        Sent::Reset => {
+            next.meta_mut().managers = None;
+            return;
+        }
+        Sent::Replacement(managers) => Arc::new(managers),
+    };
     let writer = writer(context, Operation::Update);
     let same_meta = current.is_some_and(|current| {
         let old = current.meta();
@@ -221,7 +256,10 @@ pub(crate) fn refused(context: &mut Context<'_>, current: Option<&Arc<Object>>) 
         // A scale is not the object whose fields are managed; the second pass records it.
         let is_tracked =
             request.subresource != Subresource::Scale && (old.is_some() || request.options.manager.is_some());
-        let old = old.unwrap_or_default();
+        let old = match current.map(|current| sent_managers::read(context, current)) {
+            Some(Sent::Replacement(managers)) => Arc::new(managers),
+            _ => old.unwrap_or_default(),
+        };
         let writer = writer(context, Operation::Update);
         is_tracked.then(|| Arc::new(updated(context, &old, current, || object.clone(), &writer)))
     });
@@ -254,16 +292,6 @@ fn updated(
     let of =
         Type::of(context.request.kind, defined.map(|defined| defined.schema_of(context.request.requested_version())));
     old.updated(&before, &after, of, writer.clone(), context.now)
-}
-
-/// Whether the client clears the managers: by an empty list, or one with an empty entry.
-fn reset(request: &Request) -> bool {
-    let body = match &request.body {
-        Body::Json(value) | Body::Patch(Patch::Json(_, value)) => value,
-        _ => return false,
-    };
-    let entries = body["metadata"]["managedFields"].as_array();
-    entries.is_some_and(|entries| entries.iter().all(|entry| entry.as_object().is_some_and(serde_json::Map::is_empty)))
 }
 
 /// Removes the token volume of a pod: admission adds another one, and mounts it in new containers.

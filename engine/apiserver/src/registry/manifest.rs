@@ -19,7 +19,7 @@ use objects::{Kind, Object, Uid, compact, json, suffix};
 use protocol::request::{FieldValidation, Subresource};
 use protocol::status::Status;
 
-use super::{managers, patch_errors, remainder, service, status, strategy, strict};
+use super::{managers, patch_errors, remainder, sent_managers, service, status, strategy, strict};
 
 /// The new object from the body of a creation.
 pub fn created(context: &mut Context<'_>, value: &Value) -> Result<Object, Status> {
@@ -101,8 +101,8 @@ pub fn patched(
     current: &Arc<Object>,
 ) -> Result<Object, Status> {
     let kind = context.request.kind;
-    let next =
-        patch::apply(kind.plural(), patch_type, &json::to_json(current), patch).map_err(patch_errors::refused)?;
+    let present = sent_managers::object_to_patch(current, patch);
+    let next = patch::apply(kind.plural(), patch_type, &present, patch).map_err(patch_errors::refused)?;
     let mut outcome =
         decode::decode(kind, &next).map_err(|error| patch_errors::unfit(patch_type, patch, &next, &error.0))?;
     outcome.problems = strict::problems(context.request, outcome.problems);

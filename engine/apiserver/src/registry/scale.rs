@@ -58,6 +58,11 @@ pub fn scale(context: &mut Context<'_>, current: &Arc<Object>) -> Result<Write, 
         scale
     };
     context.mendable(check_replicas(current, path, replicas), scale)?;
+    if let (None, Some(before)) = (&context.managers, &current.meta().managers) {
+        let after = before.scaled(&steps, live, replicas, managers::writer(context, Operation::Update));
+        same_managers = after == **before;
+        context.managers = Some(if same_managers { before.clone() } else { Arc::new(after) });
+    }
     if replicas == live {
         let unchanged = Write::Answer(Answer::Json(Arc::new(present)));
         return Ok(if same_managers { unchanged } else { Write::Put(Box::new((**current).clone())) });

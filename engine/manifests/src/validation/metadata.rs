@@ -2,7 +2,7 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/api/validation/objectmeta.go,
 //! pkg/apis/core/validation/validation.go (finalizers).
-//! Left out, in the limits as "`managedFields` that a client sends": their form.
+//! Left out, in the limits as "`managedFields` that a client sends": the names of their managers.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use super::names::{self, NameCheck};
 use super::print::{Json, json, quote};
 
 /// Maximum total size of an object's annotations. [bytes]
-const ANNOTATION_BYTES: usize = 256 * 1024;
+pub const ANNOTATION_BYTES: usize = 256 * 1024;
 /// Built-in finalizers without a domain.
 pub(super) const STANDARD_FINALIZERS: [&str; 3] = ["kubernetes", "orphan", "foregroundDeletion"];
 

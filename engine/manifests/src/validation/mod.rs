@@ -79,7 +79,7 @@ pub use definitions::{approval, definition, definition_status, definition_update
 pub use field::{ErrorType, Errors, FieldError, Path};
 pub use flow_control::mandatory_spec;
 pub use jobs::job_status;
-pub use metadata::written_owners;
+pub use metadata::{ANNOTATION_BYTES, written_owners};
 pub use pod::made as made_pod;
 pub use pod_resize::resize;
 pub use policies::{admission_binding, admission_policy};

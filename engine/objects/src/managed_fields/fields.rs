@@ -113,6 +113,30 @@ impl Fields {
         Fields { member: self.member && other.member, below: below.collect() }
     }
 
+    /// Reads FieldsV1; `None` if it is invalid.
+    pub(super) fn parse(tree: &Value) -> Option<Fields> {
+        let mut fields = Fields::default();
+        if tree.is_null() {
+            return Some(fields);
+        }
+        for (step, below) in tree.as_object()? {
+            if step == "." {
+                fields.member = true;
+                continue;
+            }
+            let step = match step.split_once(':')? {
+                ("f", _) => step.clone(),
+                (prefix @ ("k" | "v" | "i"), json) => format!("{prefix}:{}", serde_json::from_str::<Value>(json).ok()?),
+                // Upstream leaves these to future versions.
+                _ => continue,
+            };
+            let mut below = Fields::parse(below)?;
+            below.member |= below.below.is_empty();
+            fields.entry(&step.into()).add(&below);
+        }
+        Some(fields)
+    }
+
     /// FieldsV1
     pub fn to_json(&self) -> Value {
         let mut map = Map::new();

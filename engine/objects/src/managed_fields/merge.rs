@@ -76,14 +76,13 @@ fn elements(live: &[Value], applied: &[Value], field: &Field<'_>) -> Vec<Value> 
     next
 }
 
-/// Removes the fields in `last` that are not applied any more; `kept` are those that are.
+/// Removes the fields in `last` that are not applied any more; `kept` are those that still have a manager.
 pub(super) fn prune(value: &mut Value, last: &Fields, kept: &Fields, of: Type<'_>) {
     pruned(value, last, kept, &of.root());
 }
 
 fn pruned(value: &mut Value, last: &Fields, kept: &Fields, field: &Field<'_>) {
     let none = Fields::default();
-    let goes = |last: &Fields, kept: &Fields| last.is_member() && kept.is_empty();
     match value {
         Value::Object(map) if !matches!(field.merge, Merge::Whole) => {
             let old = std::mem::take(map);
@@ -93,7 +92,7 @@ fn pruned(value: &mut Value, last: &Fields, kept: &Fields, field: &Field<'_>) {
                     let step = format!("f:{key}");
                     let Some(last) = last.below(&step) else { return Some((key, value)) };
                     let kept = kept.below(&step).unwrap_or(&none);
-                    if goes(last, kept) {
+                    if last.is_member() && kept.is_empty() {
                         return None;
                     }
                     let was_empty = empty(&value);
@@ -107,7 +106,8 @@ fn pruned(value: &mut Value, last: &Fields, kept: &Fields, field: &Field<'_>) {
             let Some(step) = field.step(item) else { return true };
             let Some(last) = last.below(&step) else { return true };
             let kept = kept.below(&step).unwrap_or(&none);
-            if goes(last, kept) {
+            // A manager of some of its fields does not keep an element.
+            if last.is_member() && !kept.is_member() {
                 return false;
             }
             pruned(item, last, kept, &field.element());

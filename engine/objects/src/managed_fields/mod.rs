@@ -4,18 +4,20 @@
 //! belonging to the component that wrote it last.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apimachinery/pkg/util/managedfields/internal (structuredmerge.go,
-//! managedfields.go, stripmeta.go, conflict.go, lastappliedupdater.go), staging/src/k8s.io/client-go/util/csaupgrade;
+//! managedfields.go, stripmeta.go, conflict.go, lastappliedmanager.go);
 //! sigs.k8s.io/structured-merge-diff/v6 merge/update.go.
 //! Left out, with the assumption `apply-versions`: managers of several versions of a kind.
 //! Left out, in the limits as "the oldest of more than ten managers": the limit on their number.
 
 mod atomic;
 mod compare;
+mod entry;
 mod fields;
 mod merge;
 mod scale;
 mod types;
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
 
 use kernel::sort::SharedSort;
@@ -23,16 +25,12 @@ use serde_json::{Value, json};
 
 pub use self::atomic::atomic_parts;
 pub use self::compare::duplicates;
+pub use self::entry::Entry;
 pub use self::fields::Fields;
 pub use self::merge::merge;
 pub use self::types::Type;
-use crate::{Name, epoch, versions};
+use crate::Name;
 use kernel::Instant;
-
-/// The annotation in which client-side apply keeps the manifest.
-const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
-/// The manager of kubectl's server-side apply, which takes over what client-side apply managed.
-const KUBECTL: &str = "kubectl";
 
 /// The fields that no client manages.
 static UNMANAGED: LazyLock<Fields> = LazyLock::new(|| {
@@ -107,6 +105,17 @@ impl Conflicts {
         format!("Apply failed with {} conflicts: {}", self.0.len(), lines.join("\n"))
     }
 
+    /// The conflicts over fields that `manifest` does not state, or that `live` has with another value.
+    #[doc(hidden)]
+    pub fn not_stated_in(mut self, manifest: &Value, live: &Value, of: Type<'_>) -> Option<Conflicts> {
+        let changes = compare::compare(manifest, live, of);
+        let stated = compare::fields_of(manifest, of);
+        let unchanged = stated.without(&changes.modified).without(&changes.added).without(&changes.removed);
+        let paths = BTreeSet::from_iter(unchanged.paths());
+        self.0.retain(|(_, path)| !paths.contains(path));
+        (!self.0.is_empty()).then_some(self)
+    }
+
     /// The details of the Status.
     pub fn details(&self) -> Value {
         let cause = |(writer, path): &(Writer, String)| json!({"reason": "FieldManagerConflict", "message": format!("conflict with {}", named(writer)), "field": path});
@@ -147,7 +156,7 @@ impl Managers {
         let changes = compare::compare(before, after, of);
         let mut own = changes.added;
         own.add(&changes.modified);
-        let mut next = self.without(&own, None).without(&changes.removed, None);
+        let mut next = self.decoded().without(&own, None).without(&changes.removed, None);
         let own = own.without(&UNMANAGED);
         if !own.is_empty() {
             let time = (writer.subresource != "scale").then_some(now);
@@ -161,7 +170,7 @@ impl Managers {
     /// Records that a component wrote the whole status.
     #[must_use]
     pub fn with_status(&self, writer: Writer, now: Instant) -> Managers {
-        let mut next = self.clone();
+        let mut next = self.decoded();
         for other in next.0.iter_mut().filter(|manager| manager.writer != writer) {
             other.status = false;
         }
@@ -184,21 +193,15 @@ impl Managers {
         force: bool,
         now: Instant,
     ) -> Result<Applied, Conflicts> {
-        let mut next = self.clone();
+        let next = self.decoded();
         let mut last = Fields::default();
-        if &*writer.name == KUBECTL {
-            next.take_client_side(&mut last);
-        }
         let set = compare::fields_of(applied, of).without(&UNMANAGED);
         let mut kept = set.clone();
-        for manager in next.0.iter().filter(|manager| manager.writer.operation == Operation::Apply) {
+        for manager in &next.0 {
             if same(&manager.writer, &writer) { last.add(&manager.fields) } else { kept.add(&manager.fields) }
         }
         let mut object = merge::merge(live, applied, of);
         merge::prune(&mut object, &last, &kept, of);
-        if &*writer.name == KUBECTL && object["metadata"]["annotations"][LAST_APPLIED].is_string() {
-            object["metadata"]["annotations"][LAST_APPLIED] = manifest(applied).into();
-        }
         let changes = compare::compare(live, &object, of);
         let mut changed = changes.added;
         changed.add(&changes.modified);
@@ -219,26 +222,19 @@ impl Managers {
 
     /// `metadata.managedFields` of an object.
     pub fn to_json(&self, object: &Value, of: Type<'_>) -> Value {
-        let entry = |manager: &Manager| {
-            let mut fields = (*manager.fields).clone();
-            if manager.status {
-                fields.add(&compare::compare(&Value::Null, &json!({"status": object["status"]}), of).added);
-            }
-            let writer = &manager.writer;
-            let mut entry = json!({
-                "manager": &*writer.name, "operation": format!("{:?}", writer.operation),
-                "apiVersion": writer.api_version, "fieldsType": "FieldsV1", "fieldsV1": fields.to_json(),
-            });
-            versions::fields_from_stored(writer.api_version, &mut entry["fieldsV1"]);
-            if let Some(time) = manager.time {
-                entry["time"] = epoch::time(time).into();
-            }
-            if !writer.subresource.is_empty() {
-                entry["subresource"] = writer.subresource.into();
-            }
-            entry
-        };
-        self.0.iter().map(entry).collect()
+        self.0.iter().map(|manager| manager.to_entry(object, of).to_json()).collect()
+    }
+
+    /// The managers as a write reads them: of two entries of one client, which a `scale` can leave, the later counts.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn decoded(&self) -> Managers {
+        let mut managers: Vec<Manager> = Vec::with_capacity(self.0.len());
+        for manager in &self.0 {
+            managers.retain(|earlier| !same(&earlier.writer, &manager.writer));
+            managers.push(manager.clone());
+        }
+        Managers(managers)
     }
 
     /// Takes these fields at the top of the object from a client, with all that is below them.
@@ -280,20 +276,6 @@ impl Managers {
             manager.fields.common(changed).paths().into_iter().map(move |path| (writer.clone(), path))
         };
         others.iter().flat_map(paths).collect()
-    }
-
-    /// Moves the fields of client-side apply into `last`, so that they are pruned like those of an earlier apply.
-    fn take_client_side(&mut self, last: &mut Fields) {
-        let annotation = ["f:metadata", "f:annotations", &format!("f:{LAST_APPLIED}")];
-        self.0.retain(|manager| {
-            let client_side = manager.writer.operation == Operation::Update && manager.fields.contains(&annotation);
-            if client_side {
-                let annotations =
-                    Fields::of(&[&["metadata", "annotations"], &["metadata", "annotations", LAST_APPLIED]]);
-                last.add(&manager.fields.without(&annotations));
-            }
-            !client_side
-        });
     }
 
     /// Takes fields from all managers but `except`.
@@ -340,15 +322,6 @@ impl Managers {
 fn same(one: &Writer, other: &Writer) -> bool {
     let version = one.operation == Operation::Apply || one.api_version == other.api_version;
     version && (&one.name, one.operation, one.subresource) == (&other.name, other.operation, other.subresource)
-}
-
-/// The manifest as client-side apply keeps it.
-fn manifest(applied: &Value) -> String {
-    let mut applied = applied.clone();
-    if let Some(annotations) = applied.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut) {
-        annotations.remove(LAST_APPLIED);
-    }
-    format!("{applied}\n")
 }
 
 #[cfg(test)]

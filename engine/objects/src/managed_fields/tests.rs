@@ -55,18 +55,6 @@ fn changing_a_field_of_another_manager_needs_force() {
 }
 
 #[test]
-fn server_side_apply_of_kubectl_takes_over_from_client_side_apply() {
-    let mut created = map(&json!({"k": "1", "old": "1"}));
-    created["metadata"]["annotations"] = json!({ LAST_APPLIED: "{}\n" });
-    let client = writer("kubectl-client-side-apply", Operation::Update);
-    let mut managers = Managers::default().updated(&Value::Null, &created, MAP, client, NOW);
-    let mut object = created;
-    assert_eq!(apply(&mut object, &mut managers, "kubectl", &json!({"k": "2"}), false), Ok(json!({"k": "2"})));
-    assert!(object["metadata"]["annotations"][LAST_APPLIED].as_str().is_some_and(|text| text.contains(r#""k":"2""#)));
-    assert_eq!(owners(&managers, &object), [("kubectl".to_owned(), r#"{"f:data":{"f:k":{}}}"#.to_owned())]);
-}
-
-#[test]
 fn a_component_manages_the_status_that_it_writes() {
     let component = Writer { subresource: "status", ..writer("kubelet", Operation::Update) };
     let managers = Managers::default().with_status(component, NOW);

@@ -4,8 +4,6 @@
 //! object it computes a patch. With `--server-side` the server merges the manifest.
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apply/{apply,patcher}.go, pkg/util/apply.go.
 //! Left out, with an error: ApplySets.
-//! Left out, in the limits as "kubectl sends no": the requests that migrate managed fields to server-side apply; the
-//! server does that.
 
 use api::json::{is_deleting, text};
 use api::yaml_out;
@@ -18,7 +16,7 @@ use super::get::output::Format;
 use super::info::Info;
 use super::replay::{Session, Step, attempt};
 use super::writing::{unversioned, validation};
-use super::{ApiCall, ApiVerb, PatchType, manifest, patch, prune, record, replace, writing};
+use super::{ApiCall, ApiVerb, PatchType, apply_migration, manifest, patch, prune, record, replace, writing};
 use objects::patch::PatchType as EnginePatch;
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -64,7 +62,11 @@ pub(crate) fn apply(session: &mut Session, args: &Args) -> Step<()> {
     // Each manifest is dropped when it is done: thousands take as much memory as the cluster.
     for mut info in found.infos {
         record::note(args, &mut info.object);
+        let generate_name = text(&info.object, "/metadata/generateName");
         let outcome = match args.bool("server-side") {
+            _ if info.name.is_empty() && !generate_name.is_empty() => {
+                Err(Failure::message(format!("from {generate_name}: cannot use generate name with apply")))
+            }
             true => attempt(apply_on_server(session, args, &info, dry_run))?,
             false => attempt(apply_one(session, args, &info, dry_run))?,
         };
@@ -135,8 +137,9 @@ fn apply_on_server(session: &mut Session, args: &Args, info: &Info, dry_run: Dry
         field_validation: Some(validation(args).into()),
         ..info.call(ApiVerb::Patch(PatchType::Apply { force: args.bool("force-conflicts") }))
     };
-    match attempt(session.call(call))? {
+    match attempt(session.call(call.clone()))? {
         Ok(object) => {
+            let object = apply_migration::migrate(session, info, &call, object)?;
             warn_if_deleting(session, info, object);
             Ok((object.clone(), "serverside-applied"))
         }
@@ -155,10 +158,6 @@ fn warn_if_deleting(session: &mut Session, info: &Info, object: &Value) {
 
 /// The result: the object and what has happened to it.
 fn apply_one(session: &mut Session, args: &Args, info: &Info, dry_run: DryRun) -> Step<(Value, &'static str)> {
-    let generate_name = text(&info.object, "/metadata/generateName");
-    if info.name.is_empty() && !generate_name.is_empty() {
-        return Err(Failure::message(format!("from {generate_name}: cannot use generate name with apply")).into());
-    }
     if info.name.is_empty() {
         let failure = Failure::message("resource name may not be empty");
         return Err(retrieving(failure, info).into());

@@ -23,6 +23,7 @@
 mod api_resources;
 mod applied;
 mod apply;
+mod apply_migration;
 mod attach;
 mod auth;
 mod autoscale;
