@@ -218,7 +218,7 @@ impl HasLists for EndpointSlice {
         EndpointSlice {
             address_type: lists.address_type.clone(),
             ports: lists.ports.clone(),
-            endpoints: Some(lists.endpoints.whole()),
+            endpoints: unless_empty(lists.endpoints.whole()),
             ..EndpointSlice::default()
         }
     }

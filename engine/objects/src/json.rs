@@ -111,6 +111,13 @@ fn always_written(kind: Kind, content: &mut Map<String, Value>) {
         Kind::Role | Kind::ClusterRole => {
             content.entry("rules").or_insert(Value::Null);
         }
+        Kind::EndpointSlice => {
+            for field in ["endpoints", "ports"] {
+                if !content.contains_key(field) {
+                    content.insert(field.into(), Value::Null);
+                }
+            }
+        }
         Kind::HorizontalPodAutoscaler => {
             if let Some(Value::Object(status)) = content.get_mut("status") {
                 status.entry("currentMetrics").or_insert(Value::Null);

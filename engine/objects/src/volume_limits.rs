@@ -33,8 +33,13 @@ pub fn of(csi_node: &Object) -> Vec<(Name, u32)> {
 /// The driver whose limit applies to the volumes of a provisioner.
 pub fn driver(provisioner: &str) -> Name {
     let name = volume::driver_of(provisioner);
-    let migrated = MIGRATED.iter().find(|(old, _)| name.strip_prefix("kubernetes.io.") == Some(old));
-    migrated.map_or(name.as_str(), |(_, driver)| driver).into()
+    successor(&name).unwrap_or(&name).into()
+}
+
+/// The CSI driver that does the work of `kubernetes.io/NAME`, or of the driver `kubernetes.io.NAME`.
+pub fn successor(provisioner: &str) -> Option<&'static str> {
+    let name = provisioner.strip_prefix("kubernetes.io")?.strip_prefix(['/', '.'])?;
+    MIGRATED.iter().find(|(old, _)| *old == name).map(|(_, driver)| *driver)
 }
 
 /// The driver of a volume, and the driver's name for it. `None`: no limit applies.

@@ -1,11 +1,14 @@
 //! Tests of Services and their endpoints in a small cluster.
 
+use std::sync::Arc;
+
 use serde_json::{Value, json};
 
 use crate::tests::cluster::Cluster;
+use objects::patch::PatchType;
 use objects::{Key, Kind, json as api_json};
 use protocol::client::Agent;
-use protocol::request::Propagation;
+use protocol::request::{Body, Patch, Propagation, Verb};
 
 fn service(cluster: &mut Cluster, spec: Value) {
     let manifest = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": spec});
@@ -29,7 +32,8 @@ fn endpoints_follow_the_pods() {
     let mut cluster = Cluster::new();
     service(&mut cluster, json!({"selector": {"app": "web"}, "ports": [{"port": 80}]}));
     let slice = only(&cluster, Kind::EndpointSlice);
-    assert_eq!((slice["endpoints"].as_array().map(Vec::len), slice["addressType"].as_str()), (Some(0), Some("IPv4")));
+    assert_eq!([slice.get("endpoints"), slice.get("ports")], [Some(&Value::Null); 2]);
+    assert_eq!(slice["addressType"], "IPv4");
     assert_eq!(slice["metadata"]["labels"]["kubernetes.io/service-name"], "web");
     cluster.deploy("default", 2);
     cluster.run(2_000);
@@ -58,7 +62,7 @@ fn a_pod_that_ends_is_no_longer_ready_and_then_gone() {
     assert_eq!((&conditions["ready"], &conditions["terminating"]), (&json!(false), &json!(true)), "{slice}");
     assert!(only(&cluster, Kind::Endpoints)["subsets"].is_null());
     cluster.run(5_000);
-    assert_eq!(only(&cluster, Kind::EndpointSlice)["endpoints"], json!([]));
+    assert_eq!(only(&cluster, Kind::EndpointSlice)["endpoints"], Value::Null);
 }
 
 #[test]
@@ -126,4 +130,32 @@ fn endpoints_of_a_service_without_selector_are_mirrored() {
     cluster.run(3_000);
     let labels = &only(&cluster, Kind::EndpointSlice)["metadata"]["labels"];
     assert_eq!(labels["endpointslice.kubernetes.io/managed-by"], "endpointslice-controller.k8s.io");
+}
+
+#[test]
+fn a_headless_service_without_ports_lists_its_pods() {
+    let mut cluster = Cluster::new();
+    service(&mut cluster, json!({"selector": {"app": "web"}, "clusterIP": "None"}));
+    cluster.deploy("default", 2);
+    cluster.run(2_000);
+    let subset = &only(&cluster, Kind::Endpoints)["subsets"][0];
+    assert_eq!((subset["addresses"].as_array().map(Vec::len), subset.get("ports")), (Some(2), None));
+}
+
+#[test]
+fn a_headless_service_needs_a_single_stack_to_get_a_selector() {
+    let mut cluster = Cluster::new();
+    service(&mut cluster, json!({"clusterIP": "None"}));
+    let key = Key::new("default", "web");
+    let patch = Patch::Json(PatchType::Merge, Arc::new(json!({"spec": {"selector": {"app": "web"}}})));
+    let refusal = cluster.ask(Verb::Patch, Kind::Service, key.clone(), Body::Patch(patch)).expect_err("refused");
+    assert_eq!(
+        &*refusal.message,
+        "Service \"web\" is invalid: [spec.ipFamilyPolicy: Invalid value: \"RequireDualStack\": this cluster is not \
+         configured for dual-stack services, spec.ipFamilies[1]: Invalid value: \"IPv6\": not configured on this \
+         cluster]"
+    );
+
+    cluster.patch(Kind::Service, key, json!({"spec": {"selector": {"app": "web"}, "ipFamilyPolicy": "SingleStack"}}));
+    assert_eq!(only(&cluster, Kind::Service)["spec"]["ipFamilies"], json!(["IPv4"]));
 }

@@ -192,7 +192,7 @@ fn of_daemon_set(template: &Value) -> Value {
 
 fn of_indexed_job(template: &Value) -> Value {
     let mut pod = template.clone();
-    let path = "metadata.annotations['batch.kubernetes.io/job-completion-index']";
+    let path = "metadata.labels['batch.kubernetes.io/job-completion-index']";
     let variable = json!({"name": "JOB_COMPLETION_INDEX", "valueFrom": {"fieldRef": {"fieldPath": path}}});
     for containers in ["containers", "initContainers"] {
         for container in pod["spec"].get_mut(containers).and_then(Value::as_array_mut).into_iter().flatten() {

@@ -342,3 +342,118 @@ fn the_back_off_of_a_job_counts_from_the_end_of_the_sidecar() {
     let waited = pods[1].meta.created.since(finished).as_secs_f64();
     assert!((10.0..13.0).contains(&waited), "{waited} s");
 }
+
+impl Cluster {
+    /// The messages of the Events with a reason, sorted.
+    fn messages(&self, reason: &str) -> Vec<String> {
+        let events = self.world.objects(Kind::Event).into_iter().map(|event| api_json::to_json(&event));
+        let with_reason = events.filter(|event| event["reason"] == reason);
+        let mut messages: Vec<String> = with_reason.map(|event| event["message"].as_str().unwrap().into()).collect();
+        messages.sort();
+        messages
+    }
+}
+
+/// A cluster with the StorageClass `fast`, and a StatefulSet whose one pod has a claim of that class.
+fn with_claims(provisioner: &str, more: &[(&str, Value)]) -> (Cluster, Value) {
+    let mut cluster = Cluster::new();
+    let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "fast"},
+        "provisioner": provisioner});
+    cluster.create(Kind::StorageClass, "", class);
+    let resources = json!({"requests": {"storage": "1Gi"}});
+    let spec = json!({"storageClassName": "fast", "accessModes": ["ReadWriteOnce"], "resources": resources});
+    let templates = json!([{"metadata": {"name": "data"}, "spec": spec}]);
+    (cluster, stateful_set(&[&[("replicas", json!(1)), ("volumeClaimTemplates", templates)], more].concat()))
+}
+
+#[test]
+fn a_claim_and_its_volume_get_their_finalizers_back() {
+    let (mut cluster, set) = with_claims("disk.example.com", &[]);
+    cluster.create(Kind::StatefulSet, "default", set);
+    cluster.run(30_000);
+    let claim = Key::new("default", "data-web-0");
+    let volume = cluster.names(Kind::PersistentVolume).remove(0);
+    let removal = json!({"metadata": {"finalizers": null}});
+    cluster.patch(Kind::PersistentVolumeClaim, claim.clone(), removal.clone());
+    cluster.patch(Kind::PersistentVolume, Key::new("", &volume), removal);
+    cluster.run(1_000);
+
+    cluster.delete(Kind::PersistentVolumeClaim, claim, Propagation::Background);
+    cluster.delete(Kind::PersistentVolume, Key::new("", &volume), Propagation::Background);
+    cluster.run(10_000);
+    let finalizers = |kind, name| cluster.shown(kind, name)["metadata"]["finalizers"].clone();
+    assert_eq!(finalizers(Kind::PersistentVolumeClaim, "data-web-0"), json!(["kubernetes.io/pvc-protection"]));
+    assert_eq!(finalizers(Kind::PersistentVolume, &volume), json!(["kubernetes.io/pv-protection"]));
+}
+
+#[test]
+fn a_claim_names_the_driver_that_replaces_its_provisioner() {
+    let (mut cluster, set) = with_claims("kubernetes.io/aws-ebs", &[]);
+    cluster.create(Kind::StatefulSet, "default", set);
+    cluster.run(30_000);
+    let annotations = &cluster.shown(Kind::PersistentVolumeClaim, "data-web-0")["metadata"]["annotations"];
+    assert_eq!(annotations["volume.kubernetes.io/storage-provisioner"], "ebs.csi.aws.com");
+    assert_eq!(annotations["volume.beta.kubernetes.io/storage-provisioner"], "ebs.csi.aws.com");
+}
+
+#[test]
+fn a_stateful_set_reports_a_new_retention_policy_as_an_update_of_its_pod() {
+    let (mut cluster, set) = with_claims("disk.example.com", &[]);
+    cluster.create(Kind::StatefulSet, "default", set);
+    cluster.run(30_000);
+    assert_eq!(cluster.shown(Kind::Pod, "web-0")["metadata"]["generateName"], "web-");
+    assert_eq!(cluster.messages("SuccessfulUpdate"), [""; 0]);
+
+    let policy = json!({"spec": {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"}}});
+    cluster.patch(Kind::StatefulSet, web(), policy);
+    cluster.run(5_000);
+    assert_eq!(cluster.messages("SuccessfulUpdate"), ["Update Pod web-0 in StatefulSet web successful"]);
+}
+
+#[test]
+fn a_stateful_set_owns_the_claims_of_a_refused_pod() {
+    let policy = ("persistentVolumeClaimRetentionPolicy", json!({"whenDeleted": "Delete"}));
+    let (mut cluster, set) = with_claims("disk.example.com", &[policy]);
+    let quota = json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none"},
+        "spec": {"hard": {"pods": "0"}}});
+    cluster.create(Kind::ResourceQuota, "default", quota);
+    cluster.run(1_000);
+    cluster.create(Kind::StatefulSet, "default", set);
+    cluster.run(10_000);
+    assert_eq!(cluster.shown(Kind::Pod, "web-0"), Value::Null);
+    let claim = cluster.shown(Kind::PersistentVolumeClaim, "data-web-0");
+    assert_eq!(claim["metadata"]["ownerReferences"][0]["kind"], "StatefulSet");
+}
+
+#[test]
+fn only_a_job_without_labels_gets_the_generated_ones() {
+    let mut cluster = Cluster::new();
+    for (name, labels) in [("bare", Value::Null), ("labelled", json!({"app": "web"}))] {
+        let mut value = job(name, &["true"], &[]);
+        value["metadata"]["labels"] = labels;
+        value["spec"]["template"]["metadata"] = json!({"labels": {"app": "web"}});
+        cluster.create(Kind::Job, "default", value);
+    }
+    let bare = cluster.shown(Kind::Job, "bare");
+    assert_eq!(bare["metadata"]["labels"]["job-name"], "bare");
+    assert_eq!(bare["metadata"]["labels"], bare["spec"]["template"]["metadata"]["labels"]);
+    assert_eq!(cluster.shown(Kind::Job, "labelled")["metadata"]["labels"], json!({"app": "web"}));
+}
+
+#[test]
+fn a_cron_job_warns_only_of_jobs_that_it_did_not_create() {
+    let mut cluster = Cluster::new();
+    let mut manual = job("manual", &["true"], &[]);
+    let spec =
+        json!({"schedule": "* * * * *", "successfulJobsHistoryLimit": 0, "jobTemplate": {"spec": manual["spec"]}});
+    let value = json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "tick"}, "spec": spec});
+    let uid = cluster.create(Kind::CronJob, "default", value).to_string();
+    manual["metadata"]["ownerReferences"] =
+        json!([{"apiVersion": "batch/v1", "kind": "CronJob", "name": "tick", "uid": uid, "controller": true}]);
+    cluster.create(Kind::Job, "default", manual);
+    cluster.run(140_000);
+    assert_eq!(cluster.messages("UnexpectedJob"), ["Saw a job that the controller did not create or forgot: manual"]);
+    // Without a history, a Job is deleted before its end is reported.
+    assert_eq!((cluster.count(Kind::Job), cluster.messages("SawCompletedJob").len()), (0, 0));
+    assert!(cluster.shown(Kind::CronJob, "tick")["status"]["lastSuccessfulTime"].is_string());
+}

@@ -165,6 +165,7 @@ fn names(versions: &[Version]) -> BTreeMap<String, String> {
             ("ControllerRevision", _) => "CR",
             ("EndpointSlice", _) => "ES",
             ("Job", "CronJob") => "T",
+            ("Pod", _) if meta["labels"]["statefulset.kubernetes.io/pod-name"].is_string() => continue,
             ("Pod", _) if !meta["generateName"].is_null() => "P",
             _ => continue,
         };

@@ -61,7 +61,7 @@ fn complete(object: &mut Object, context: &mut Context<'_>) -> Result<(), Status
         manifest::refuse(request.kind, &pod.meta.name, &validation::made_pod(pod))?;
     }
     if let Object::Service(new) = object {
-        service::allocate(context, new)?;
+        service::allocate(context, new, None)?;
     }
     admission::admit_valid(context.cache, object, &mut context.warnings)
 }

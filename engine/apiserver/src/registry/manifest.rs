@@ -53,6 +53,14 @@ pub fn created(context: &mut Context<'_>, value: &Value) -> Result<Object, Statu
     meta.uid = Some(random_uid(context).to_string());
     let name = decoded.metadata().name.clone().unwrap_or_default();
     defaulting::prepare_for_create(&mut decoded);
+    if let Decoded::Job(job) = &mut decoded
+        && job.metadata.labels.as_ref().is_some_and(|labels| !labels.is_empty())
+        && value["metadata"]["labels"].as_object().is_none_or(|labels| labels.is_empty())
+    {
+        // Upstream's default shares one map between the Job and its template, so both get the generated labels.
+        job.metadata.labels = None;
+        defaulting::read_back(&mut decoded);
+    }
     let mut errors = strategy::admin_access(context, &decoded);
     errors.extend(validation::create_in(&decoded, context.request.options.built_in_version()));
     context.mendable(refuse(kind, &name, &errors), || decoded.to_json())?;

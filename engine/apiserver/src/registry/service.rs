@@ -14,8 +14,9 @@ use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{Service, ServiceSpec};
 use k8s_openapi::api::networking::v1::{IPAddress, IPAddressSpec, ParentReference};
+use serde_json::json;
 
-use super::Context;
+use super::{Context, manifest};
 use crate::cache::WatchCache;
 use kernel::Rng;
 use manifests::validation::{self, ErrorType, FieldError};
@@ -28,7 +29,11 @@ use protocol::status::Status;
 const STATIC_ADDRESSES: u32 = 256;
 
 /// Allocates the missing addresses and ports of a Service that will be stored.
-pub(super) fn allocate(context: &mut Context<'_>, service: &mut Resource<Service>) -> Result<(), Status> {
+pub(super) fn allocate(
+    context: &mut Context<'_>,
+    service: &mut Resource<Service>,
+    old: Option<&ServiceSpec>,
+) -> Result<(), Status> {
     let name = service.meta.name.clone();
     let key = service.meta.key();
     let mut spec = service.api.spec.clone().unwrap_or_default();
@@ -36,7 +41,7 @@ pub(super) fn allocate(context: &mut Context<'_>, service: &mut Resource<Service
     if type_ == "ExternalName" {
         (spec.cluster_ip, spec.cluster_ips, spec.ip_families, spec.ip_family_policy) = (None, None, None, None);
     } else {
-        families(&name, &mut spec)?;
+        families(&name, &mut spec, old)?;
         address(context, &key, &mut spec)?;
     }
     let wants_ports = match type_.as_str() {
@@ -53,33 +58,83 @@ pub(super) fn allocate(context: &mut Context<'_>, service: &mut Resource<Service
     Ok(())
 }
 
-fn families(name: &str, spec: &mut ServiceSpec) -> Result<(), Status> {
+/// Sets and checks the IP families. Kubernetes: initIPFamilyFields.
+fn families(name: &str, spec: &mut ServiceSpec, old: Option<&ServiceSpec>) -> Result<(), Status> {
+    let keeps_families = old.is_some_and(|old| old.ip_families == spec.ip_families);
+    let prefers_both = |spec: &ServiceSpec| spec.ip_family_policy.as_deref() == Some("PreferDualStack");
+    let is_same = |old: &ServiceSpec| old.type_ == spec.type_ && old.cluster_ips == spec.cluster_ips;
+    if keeps_families && prefers_both(spec) && old.is_some_and(|old| prefers_both(old) && is_same(old)) {
+        return Ok(());
+    }
+
     let selects = spec.selector.as_ref().is_some_and(|labels| !labels.is_empty());
     let anywhere = spec.cluster_ip.as_deref() == Some("None") && !selects;
-    let policy = spec
-        .ip_family_policy
-        .get_or_insert_with(|| if anywhere { "RequireDualStack" } else { "SingleStack" }.to_owned());
-    if policy == "RequireDualStack" && !anywhere {
-        let detail = "this cluster is not configured for dual-stack services";
-        return Err(invalid(name, "spec.ipFamilyPolicy", format!("\"{policy}\""), detail));
+    let default = if anywhere { "RequireDualStack" } else { "SingleStack" };
+    let inherited = old.and_then(|old| old.ip_family_policy.as_deref()).unwrap_or(default);
+    let is_single = spec.ip_family_policy.get_or_insert_with(|| inherited.to_owned()) == "SingleStack";
+    if is_single && keeps_families {
+        spec.ip_families.get_or_insert_default().truncate(1);
     }
-    if policy == "SingleStack" && spec.ip_families.as_ref().is_some_and(|families| families.len() > 1) {
-        let detail = "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified";
-        return Err(invalid(name, "spec.ipFamilyPolicy", format!("\"{policy}\""), detail));
+    manifest::refuse(Kind::Service, name, &check_policy(spec, old))?;
+    if !anywhere {
+        manifest::refuse(Kind::Service, name, &check_configured(spec))?;
     }
-    let dual = policy != "SingleStack" && anywhere;
+
     let families = spec.ip_families.get_or_insert_default();
     if families.is_empty() {
         families.push("IPv4".to_owned());
     }
-    if dual && families.len() == 1 {
+    if anywhere && !is_single && families.len() == 1 {
         families.push(if families[0] == "IPv4" { "IPv6" } else { "IPv4" }.to_owned());
     }
-    if let Some(place) = families.iter().position(|family| family == "IPv6").filter(|_| !anywhere) {
-        let field = format!("spec.ipFamilies[{place}]");
-        return Err(invalid(name, &field, "\"IPv6\"".to_owned(), "not configured on this cluster"));
-    }
     Ok(())
+}
+
+/// Whether the addresses and families fit the policy.
+fn check_policy(spec: &ServiceSpec, old: Option<&ServiceSpec>) -> Vec<FieldError> {
+    let count = |list: &Option<Vec<String>>| list.as_ref().map_or(0, Vec::len);
+    let families = count(&spec.ip_families);
+    let mut errors = Vec::new();
+    if spec.ip_family_policy.as_deref() == Some("SingleStack") {
+        for (number, what) in [(count(&spec.cluster_ips), "cluster IPs"), (families, "IP families")] {
+            if number == 2 {
+                let detail =
+                    format!("must be 'RequireDualStack' or 'PreferDualStack' when multiple {what} are specified");
+                errors.push(policy_error(spec, &detail));
+            }
+        }
+    } else if families > 0 && old.is_some_and(|old| families < count(&old.ip_families)) {
+        errors.push(policy_error(spec, "must be 'SingleStack' to release the secondary IP family"));
+    }
+
+    for (place, address) in spec.cluster_ips.iter().flatten().enumerate().skip(families) {
+        if address.contains(':') {
+            let all = json!(spec.cluster_ips).to_string();
+            errors.push(field_error(
+                &format!("spec.clusterIPs[{place}]"),
+                all,
+                "IPv6 is not configured on this cluster",
+            ));
+        }
+    }
+    errors
+}
+
+/// Whether a cluster with only IPv4 can give a Service what it asks for.
+fn check_configured(spec: &ServiceSpec) -> Vec<FieldError> {
+    let mut errors = Vec::new();
+    if spec.ip_family_policy.as_deref() == Some("RequireDualStack") {
+        errors.push(policy_error(spec, "this cluster is not configured for dual-stack services"));
+    }
+    if let Some(place) = spec.ip_families.iter().flatten().position(|family| family == "IPv6") {
+        let field = format!("spec.ipFamilies[{place}]");
+        errors.push(field_error(&field, "\"IPv6\"".to_owned(), "not configured on this cluster"));
+    }
+    errors
+}
+
+fn policy_error(spec: &ServiceSpec, detail: &str) -> FieldError {
+    field_error("spec.ipFamilyPolicy", json!(spec.ip_family_policy).to_string(), detail)
 }
 
 fn address(context: &mut Context<'_>, service: &Key, spec: &mut ServiceSpec) -> Result<(), Status> {
@@ -277,6 +332,9 @@ pub(crate) fn address_object(key: &Key, service: &ObjectMeta, like: &ObjectMeta)
 }
 
 fn invalid(name: &str, field: &str, value: String, detail: &str) -> Status {
-    let error = FieldError { kind: ErrorType::Invalid, field: field.to_owned(), value, detail: detail.to_owned() };
-    Status::from_json(&validation::invalid_status(Kind::Service, name, &[error]))
+    Status::from_json(&validation::invalid_status(Kind::Service, name, &[field_error(field, value, detail)]))
+}
+
+fn field_error(field: &str, value: String, detail: &str) -> FieldError {
+    FieldError { kind: ErrorType::Invalid, field: field.to_owned(), value, detail: detail.to_owned() }
 }

@@ -56,7 +56,9 @@ fn complete(context: &mut Context<'_>, current: &Object, next: &mut Object) -> R
             let status = |job: &Resource<Job>| job.api.status.clone().unwrap_or_default();
             manifest::refuse(Kind::Job, &old.meta.name, &validation::job_status(&status(new), &status(old)))
         }
-        (Subresource::None, Object::Service(new), _) => service::allocate(context, new),
+        (Subresource::None, Object::Service(new), Object::Service(old)) => {
+            service::allocate(context, new, old.api.spec.as_ref())
+        }
         (Subresource::None, Object::Namespace(_), _) => {
             pod_security::check_namespace(context.cache, current, next, &mut context.warnings);
             Ok(())

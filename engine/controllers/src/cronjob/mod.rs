@@ -1,7 +1,6 @@
 //! The CronJob controller: creates Jobs on a schedule.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/cronjob/{cronjob_controllerv2,utils}.go.
-//! Left out, in the limits as "`UnexpectedJob`": that event, about Jobs that are not in the list of active ones.
 
 use std::sync::Arc;
 
@@ -83,8 +82,8 @@ impl Controller for CronJobController {
 
     fn reconcile(&self, inputs: &Inputs, routine: &mut Routine<'_>) -> Step<()> {
         let mut sync = Sync { inputs, cron: inputs.cron.clone(), changed: false };
-        sync.clean_up(routine)?;
-        let result = sync.run(routine);
+        sync.remove_old(routine)?;
+        let result = sync.update_active(routine).and_then(|()| sync.run(routine));
         if result.as_ref().is_err_and(|interrupt| *interrupt == Interrupt::Waiting) {
             return result.map(|_| ());
         }
@@ -129,15 +128,44 @@ impl Sync<'_> {
         self.cron = Arc::new(self.cron.with_status(|api| change(api.status.get_or_insert_default())));
     }
 
-    /// Removes finished Jobs from the list of active ones, and deletes old finished Jobs beyond the history limits.
-    fn clean_up(&mut self, routine: &mut Routine<'_>) -> Step<()> {
+    fn is_active(&self, job: &Resource<Job>) -> bool {
+        let mut active = self.cron.api.status.iter().flat_map(|status| status.active.iter().flatten());
+        let uid = job.meta.uid.to_string();
+        active.any(|reference| reference.uid.as_deref() == Some(&*uid))
+    }
+
+    /// Warns of running Jobs that are not in the list of active ones, such as those of `kubectl create job --from`.
+    fn report_unexpected(&mut self, routine: &mut Routine<'_>) -> Step<()> {
+        for job in self.inputs.jobs.iter().filter_map(|object| object.as_resource::<Job>()) {
+            if job::end(job).is_some() || self.is_active(job) {
+                continue;
+            }
+
+            // The cache may lack the last status.
+            let answer = routine.call(|| Call::get(Kind::CronJob, self.cron.meta.key()))??;
+            let live = answer.object().and_then(|object| object.as_resource::<CronJob>());
+            let live = Arc::new(live.expect("the reply has the CronJob").clone());
+            let cached = std::mem::replace(&mut self.cron, live);
+            if !self.is_active(job) {
+                self.cron = cached;
+                let message = format!("Saw a job that the controller did not create or forgot: {}", job.meta.name);
+                self.record_event(EventType::Warning, "UnexpectedJob", message, routine);
+            }
+        }
+        Ok(())
+    }
+
+    /// Removes finished and missing Jobs from the list of active ones.
+    fn update_active(&mut self, routine: &mut Routine<'_>) -> Step<()> {
+        self.report_unexpected(routine)?;
+
         let mut active = self.active();
         let before = active.len();
         let mut last = None;
         for job in self.inputs.jobs.iter().filter_map(|object| object.as_resource::<Job>()) {
+            let Some(end) = job::end(job) else { continue };
             let uid = job.meta.uid.to_string();
             let listed = active.iter().position(|reference| reference.uid.as_deref() == Some(&*uid));
-            let Some(end) = job::end(job) else { continue };
             if let Some(place) = listed {
                 active.remove(place);
                 let message = format!("Saw completed job: {}, condition: {}", job.meta.name, end.type_);
@@ -172,9 +200,10 @@ impl Sync<'_> {
         if last.is_some() && last > known {
             self.report(|status| status.last_successful_time = last);
         }
-        self.remove_old(routine)
+        Ok(())
     }
 
+    /// Deletes finished Jobs beyond the history limits.
     fn remove_old(&mut self, routine: &mut Routine<'_>) -> Step<()> {
         let limits = [
             ("Complete", self.spec().successful_jobs_history_limit),
@@ -184,7 +213,7 @@ impl Sync<'_> {
             let Some(limit) = limit else { continue };
             let mut ended: Vec<&Resource<Job>> =
                 self.inputs.jobs.iter().filter_map(|object| object.as_resource::<Job>()).collect();
-            ended.retain(|job| !job.meta.deleting() && job::end(job).is_some_and(|end| end.type_ == kind));
+            ended.retain(|job| job::end(job).is_some_and(|end| end.type_ == kind));
             let start = |job: &Resource<Job>| job.api.status.as_ref().and_then(|status| status.start_time.clone());
             ended.shared_sort_by_key(|job| (start(job).is_none(), start(job), job.meta.name.clone()));
             let surplus = ended.len().saturating_sub(usize::try_from(limit).unwrap_or(0));
@@ -225,7 +254,7 @@ impl Sync<'_> {
 
     /// Creates a Job if one is due. Returns the time until the next one.
     fn run(&mut self, routine: &mut Routine<'_>) -> Step<Option<Duration>> {
-        let cron = self.inputs.cron.clone();
+        let cron = self.cron.clone();
         let spec = &cron.api.spec;
         if cron.meta.deleting() {
             return Ok(None);
@@ -265,7 +294,7 @@ impl Sync<'_> {
         if let Some(deadline) = spec.starting_deadline_seconds
             && between(due, now) > Duration::from_secs(u64::try_from(deadline).unwrap_or(0))
         {
-            let time = due.to_zoned(zone).strftime("%a, %d %b %Y %H:%M:%S %z").to_string();
+            let time = due.to_zoned(TimeZone::UTC).strftime("%a, %d %b %Y %H:%M:%S %z").to_string();
             let message = format!("Missed scheduled time to start a job: {time}");
             self.record_event(EventType::Warning, "MissSchedule", message, routine);
             return Ok(wait);
@@ -287,6 +316,11 @@ impl Sync<'_> {
             Some("Replace") => {
                 for reference in active {
                     let job = Key::new(&cron.meta.namespace, &reference.name.unwrap_or_default());
+                    if let Err(status) = routine.call(|| Call::get(Kind::Job, job.clone()))? {
+                        let message = format!("Get job: {}", status.message);
+                        self.record_event(EventType::Warning, "FailedGet", message, routine);
+                        return Err(status.into());
+                    }
                     if !self.delete(&job.name, routine)? {
                         return Err(Interrupt::Failed(format!("could not replace job {job}").into()));
                     }

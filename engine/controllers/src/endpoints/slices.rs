@@ -342,7 +342,7 @@ fn new_slice(service: &Resource<Service>, ports: &Ports) -> Slice {
         protocol: Some(protocol.clone()),
         app_protocol: app.clone(),
     };
-    let ports = Some(ports.iter().map(port).collect());
+    let ports = (!ports.is_empty()).then(|| ports.iter().map(port).collect());
     let lists = SliceLists { address_type: IPV4.to_owned(), ports, endpoints: Addresses(Vec::new()) };
     Resource { meta, api: Listed::of(lists), compiled: Arc::new(()) }
 }
@@ -401,7 +401,7 @@ pub(super) mod tests {
     #[test]
     fn slices_hold_a_hundred_and_one_without_pods_holds_the_place() {
         let none = planned(&[], &[]);
-        assert_eq!((sizes(&none.create), none.create[0].api.ports.as_ref().map(Vec::len)), (vec![0], Some(0)));
+        assert_eq!((sizes(&none.create), none.create[0].api.ports.as_ref().map(Vec::len)), (vec![0], None));
         let placeholder = named(none.create);
         assert!(planned(&[], &placeholder).create.is_empty() && planned(&[], &placeholder).update.is_empty());
         // The first pods replace the placeholder, whose name is kept.

@@ -19,7 +19,7 @@ const CAPACITY: usize = 1000;
 /// Name, port, protocol, application protocol.
 type Port = (Option<String>, i32, String, Option<String>);
 
-/// The address of a pod, in the subset of its ports.
+/// The address of a pod, with its ports.
 #[derive(Clone, PartialEq, Debug)]
 struct Address {
     ports: Vec<Port>,
@@ -45,8 +45,7 @@ impl Address {
             })
             .collect();
         offered.sort();
-        // Upstream repacks by port, so an address without ports is in no subset.
-        if offered.is_empty() || portless {
+        if offered.is_empty() && !portless {
             return None;
         }
         let address = EndpointAddress {
@@ -96,19 +95,20 @@ impl Subsets {
 
     /// The subsets, and whether addresses are left out. All subsets lose them proportionally, unready ones first.
     pub fn listed(&self) -> (Vec<Subset>, bool) {
-        let [unready, ready] = [0, 1].map(|side| self.by_ports.values().map(|both| both[side].len()).sum::<usize>());
+        let repacked = self.repack();
+        let by_ports = repacked.as_ref().unwrap_or(&self.by_ports);
+        let [unready, ready] = [0, 1].map(|side| by_ports.values().map(|both| both[side].len()).sum::<usize>());
         let is_truncated = ready + unready > CAPACITY;
         let cuts_ready = ready > CAPACITY;
         let (room, total) = if cuts_ready { (CAPACITY, ready) } else { (CAPACITY - ready, unready) };
         let mut left = room;
         let mut subsets = Vec::new();
-        for (place, (ports, both)) in self.by_ports.iter().enumerate() {
+        for (ports, both) in by_ports {
             let mut counts = [if cuts_ready { 0 } else { both[0].len() }, both[1].len()];
             if is_truncated {
                 let count = &mut counts[usize::from(cuts_ready)];
-                let is_last = place + 1 == self.by_ports.len();
-                let share = if is_last { left } else { (*count * room / total.max(1)).min(left) };
-                (*count, left) = (share.min(*count), left - share);
+                *count = (*count * room).div_ceil(total).min(left);
+                left -= *count;
             }
             if counts != [0, 0] {
                 let first = |side: usize| Addresses(both[side].values().take(counts[side]).cloned().collect());
@@ -116,6 +116,35 @@ impl Subsets {
             }
         }
         (subsets, is_truncated)
+    }
+
+    /// Groups the ports that have the same addresses. `None` if they are grouped so already, because pods with
+    /// different ports have none in common.
+    fn repack(&self) -> Option<BTreeMap<Vec<Port>, [Sorted; 2]>> {
+        if self.by_ports.len() < 2 {
+            return None;
+        }
+
+        let mut groups_by_port: BTreeMap<&Port, Vec<&Vec<Port>>> = BTreeMap::new();
+        for group in self.by_ports.keys() {
+            for port in group {
+                groups_by_port.entry(port).or_default().push(group);
+            }
+        }
+        if groups_by_port.values().all(|groups| groups.len() == 1) {
+            return None;
+        }
+
+        let mut ports_by_groups: BTreeMap<Vec<&Vec<Port>>, Vec<Port>> = BTreeMap::new();
+        for (port, groups) in groups_by_port {
+            ports_by_groups.entry(groups).or_default().push(port.clone());
+        }
+        let mut repacked = BTreeMap::new();
+        for (groups, ports) in ports_by_groups {
+            let merge = |side: usize| groups.iter().flat_map(|group| self.by_ports[*group][side].clone()).collect();
+            repacked.insert(ports, [merge(0), merge(1)]);
+        }
+        Some(repacked)
     }
 }
 
@@ -149,5 +178,19 @@ mod tests {
         assert_eq!(listed(&[(80, 900, 300)]), (vec![(900, 100)], true));
         assert_eq!(listed(&[(80, 1500, 3)]), (vec![(1000, 0)], true));
         assert_eq!(listed(&[(80, 1500, 0), (81, 0, 7), (82, 500, 0)]), (vec![(750, 0), (250, 0)], true));
+        assert_eq!(listed(&[(80, 1000, 0), (81, 500, 0)]), (vec![(667, 0), (333, 0)], true));
+    }
+
+    #[test]
+    fn a_port_lists_all_pods_that_have_it() {
+        let mut all = Subsets::default();
+        for (ip, numbers) in [("10.0.0.1", &[80, 90, 91][..]), ("10.0.0.2", &[90, 91])] {
+            let address = Arc::new(EndpointAddress { ip: ip.to_owned(), ..Default::default() });
+            let ports = numbers.iter().map(|number| (None, *number, "TCP".to_owned(), None)).collect();
+            all.set(&ip.into(), Some(Address { ports, uid: Uid(1), ready: true, address }));
+        }
+        let show = |subset: &Subset| (subset.ports.iter().map(|it| it.port).collect(), subset.ready.0.len());
+        let subsets: Vec<(Vec<i32>, usize)> = all.listed().0.iter().map(show).collect();
+        assert_eq!(subsets, [(vec![80], 1), (vec![90, 91], 2)]);
     }
 }

@@ -43,10 +43,8 @@ fn add_variable(container: &mut Container) {
     if variables.iter().any(|variable| variable.name == VARIABLE) {
         return;
     }
-    let field = ObjectFieldSelector {
-        api_version: Some("v1".to_owned()),
-        field_path: format!("metadata.annotations['{INDEX}']"),
-    };
+    let field =
+        ObjectFieldSelector { api_version: Some("v1".to_owned()), field_path: format!("metadata.labels['{INDEX}']") };
     let source = EnvVarSource { field_ref: Some(field), ..EnvVarSource::default() };
     variables.push(EnvVar { name: VARIABLE.to_owned(), value_from: Some(source), ..EnvVar::default() });
 }

@@ -18,12 +18,15 @@ use objects::volume::{
     self, BIND_COMPLETED, BOUND_BY_CONTROLLER, Claim, NOBODY, PROVISIONED_BY, PROVISIONER, SELECTED_NODE, Volume,
     WAIT_FOR_FIRST_CONSUMER, claim_uid, claimed_by, reference,
 };
-use objects::{Kind, Object, ObjectMeta, Resource};
+use objects::{Kind, Object, ObjectMeta, Resource, volume_limits};
 use protocol::assumption::{AssumptionKind, object_name};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::request::DeleteOptions;
 use protocol::trace::Awaited;
+
+/// The deprecated form of [`PROVISIONER`], which the controller still sets.
+const PROVISIONER_BETA: &str = "volume.beta.kubernetes.io/storage-provisioner";
 
 /// Whether the claim is bound.
 pub(super) fn bound(claim: &Claim) -> bool {
@@ -151,16 +154,7 @@ fn without_volume(inputs: &Inputs, claim: &Arc<Claim>, routine: &mut Routine<'_>
         record_event(inputs, EventType::Warning, "ProvisioningFailed", &text, routine);
         return Ok(());
     }
-    if claim.meta.annotation(PROVISIONER) != Some(&*provisioner) {
-        let mut marked = (**claim).clone();
-        marked.meta.annotate(PROVISIONER, &provisioner);
-        write(Object::PersistentVolumeClaim(marked), routine)?;
-    }
-    let text = format!(
-        "Waiting for a volume to be created either by the external provisioner '{provisioner}' or manually by the system administrator. \
-         If volume creation is delayed, please verify that the provisioner is running and correctly registered."
-    );
-    record_event(inputs, EventType::Normal, "ExternalProvisioning", &text, routine);
+    ask_provisioner(inputs, claim, &provisioner, routine)?;
     if inputs.left > Duration::ZERO {
         routine.ask(|| Effect::Wait(Awaited::Volume, inputs.left));
         return Ok(());
@@ -213,6 +207,25 @@ fn provisioned(claim: &Claim, provisioner: &str, class: &str, reclaim: &str) -> 
     let mut api = PersistentVolume { spec: Some(volume), ..PersistentVolume::default() };
     api.status.get_or_insert_default().phase = Some("Pending".to_owned());
     Resource { meta, api: Arc::new(api), compiled: Arc::new(()) }
+}
+
+/// Names the provisioner on a claim. A CSI driver takes the place of one that was part of Kubernetes.
+fn ask_provisioner(inputs: &Inputs, claim: &Claim, provisioner: &str, routine: &mut Routine<'_>) -> Step<()> {
+    let provisioner = volume_limits::successor(provisioner).unwrap_or(provisioner);
+    if claim.meta.annotation(PROVISIONER) != Some(provisioner) {
+        let mut marked = claim.clone();
+        marked.meta.annotate(PROVISIONER_BETA, provisioner);
+        marked.meta.annotate(PROVISIONER, provisioner);
+        write(Object::PersistentVolumeClaim(marked), routine)?;
+    }
+
+    let text = format!(
+        "Waiting for a volume to be created either by the external provisioner '{provisioner}' or manually by the \
+         system administrator. If volume creation is delayed, please verify that the provisioner is running and \
+         correctly registered."
+    );
+    record_event(inputs, EventType::Normal, "ExternalProvisioning", &text, routine);
+    Ok(())
 }
 
 /// Updates an object and returns the new version.

@@ -1,4 +1,5 @@
-//! Keeps deleted claims until no pod uses them, and deleted volumes while they are bound.
+//! Keeps deleted claims until no pod uses them, and deleted volumes while they are bound. Restores the
+//! finalizer that does so if a client has removed it.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/volume/pvcprotection/pvc_protection_controller.go,
 //! pvprotection/pv_protection_controller.go.
@@ -13,9 +14,9 @@ use protocol::client::Agent;
 use protocol::client::connection::Call;
 use protocol::client::informer::Change;
 use protocol::client::routine::{Interrupt, Routine, Step};
-use protocol::request::Patch;
+use protocol::request::{Answer, ListOptions, Patch};
 
-/// The controller that removes the finalizer from claims.
+/// The controller that adds and removes the finalizer of claims.
 #[derive(Clone, Copy, Debug)]
 pub struct PvcProtectionController;
 
@@ -30,7 +31,7 @@ impl Controller for PvcProtectionController {
 
     fn concerns(&mut self, kind: Kind, change: &Change, _: &Caches, wake: &mut Wake<'_>) {
         match (kind, &**change.object()) {
-            (Kind::PersistentVolumeClaim, object) if object.meta().deleting() => wake.key(object.key()),
+            (Kind::PersistentVolumeClaim, object) if needs_sync(object, CLAIM_FINALIZER) => wake.key(object.key()),
             (Kind::Pod, Object::Pod(pod)) if change.new.is_none() || pod.status.phase.terminal() => {
                 claims_of(pod).for_each(|key| wake.key(key));
             }
@@ -46,17 +47,34 @@ impl Controller for PvcProtectionController {
 
     fn inputs(&mut self, key: &Key, caches: &Caches, _: View<'_>) -> Option<Arc<Object>> {
         let claim = caches.store(Kind::PersistentVolumeClaim).get(key)?;
-        if !claim.meta().deleting() || !claim.meta().has_finalizer(CLAIM_FINALIZER) {
+        if !needs_sync(claim, CLAIM_FINALIZER) {
             return None;
         }
-        let uses = |pod: &Pod| holds(pod, claim.meta());
-        let used = caches.pods().in_namespace(&key.namespace).any(|object| object.as_pod().is_some_and(uses));
-        (!used).then(|| claim.clone())
+        let waits = claim.meta().deleting() && is_held(claim, caches.pods().in_namespace(&key.namespace));
+        (!waits).then(|| claim.clone())
     }
 
     fn reconcile(&self, claim: &Arc<Object>, routine: &mut Routine<'_>) -> Step<()> {
+        if !claim.meta().deleting() {
+            return add_finalizer(claim, CLAIM_FINALIZER, routine);
+        }
+
+        // The cache may lack a new pod.
+        let pods = routine.call(|| Call::list(Kind::Pod, &claim.meta().namespace, ListOptions::default()))??;
+        if matches!(&pods, Answer::List { items, .. } if is_held(claim, items.iter())) {
+            return Ok(());
+        }
         drop_finalizer(claim, CLAIM_FINALIZER, routine)
     }
+}
+
+/// Whether an object lacks the finalizer and is not being deleted, or has it and is being deleted.
+fn needs_sync(object: &Object, finalizer: &str) -> bool {
+    object.meta().deleting() == object.meta().has_finalizer(finalizer)
+}
+
+fn is_held<'a>(claim: &Object, mut pods: impl Iterator<Item = &'a Arc<Object>>) -> bool {
+    pods.any(|object| object.as_pod().is_some_and(|pod| holds(pod, claim.meta())))
 }
 
 /// Whether a pod keeps a deleted claim. A completed pod does; one without a node can no longer start with it.
@@ -72,7 +90,7 @@ fn has_released_ephemeral(pod: &Pod) -> bool {
     pod.spec.terms.has_ephemeral_volumes && pod.meta.deletion.as_ref().is_some_and(|deletion| deletion.grace == 0)
 }
 
-/// The controller that takes the finalizer off volumes.
+/// The controller that adds and removes the finalizer of volumes.
 #[derive(Clone, Copy, Debug)]
 pub struct PvProtectionController;
 
@@ -86,20 +104,30 @@ impl Controller for PvProtectionController {
     type Outcome = ();
 
     fn concerns(&mut self, _: Kind, change: &Change, _: &Caches, wake: &mut Wake<'_>) {
-        if let Some(volume) = change.new.as_ref().filter(|volume| volume.meta().deleting()) {
+        if let Some(volume) = change.new.as_ref().filter(|volume| needs_sync(volume, VOLUME_FINALIZER)) {
             wake.key(volume.key());
         }
     }
 
     fn inputs(&mut self, key: &Key, caches: &Caches, _: View<'_>) -> Option<Arc<Object>> {
         let volume = caches.store(Kind::PersistentVolume).get(key)?;
-        let going = volume.meta().deleting() && volume.meta().has_finalizer(VOLUME_FINALIZER);
-        (going && phase(volume) != "Bound").then(|| volume.clone())
+        let waits = volume.meta().deleting() && phase(volume) == "Bound";
+        (needs_sync(volume, VOLUME_FINALIZER) && !waits).then(|| volume.clone())
     }
 
     fn reconcile(&self, volume: &Arc<Object>, routine: &mut Routine<'_>) -> Step<()> {
+        if !volume.meta().deleting() {
+            return add_finalizer(volume, VOLUME_FINALIZER, routine);
+        }
         drop_finalizer(volume, VOLUME_FINALIZER, routine)
     }
+}
+
+fn add_finalizer(object: &Object, finalizer: &str, routine: &mut Routine<'_>) -> Step<()> {
+    let mut protected = object.clone();
+    protected.meta_mut().finalizers = object.meta().finalizers.iter().cloned().chain([finalizer.into()]).collect();
+    routine.call(|| Call::update(protected))??;
+    Ok(())
 }
 
 fn drop_finalizer(object: &Arc<Object>, finalizer: &str, routine: &mut Routine<'_>) -> Step<()> {

@@ -14,7 +14,7 @@ use super::{Inputs, identity};
 use crate::caches::Caches;
 use crate::ownership::adoption;
 use objects::event::EventType;
-use objects::{Key, Kind, Name, ObjectMeta, OwnerReference, Pod};
+use objects::{Key, Kind, Name, ObjectMeta, OwnerReference};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Effect, Interrupt, Routine, Step};
 use protocol::request::{Adoption, Body, Patch, Verb};
@@ -148,62 +148,71 @@ fn policy(inputs: &Inputs) -> (bool, bool) {
     )
 }
 
-/// For a pending pod: creates its missing claims, and sets the owners of the others.
-pub(super) fn complete(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
-    create_missing(inputs, ordinal, routine)?;
-
-    let deletes = policy(inputs) != (false, false);
-    let is_foreign = |claim: &&ObjectMeta| has_other_controller(inputs, pod, claim) || has_namesake(inputs, pod, claim);
-    for claim in existing(inputs, ordinal).filter(|claim| deletes && is_foreign(claim)) {
-        // The spelling is upstream's.
-        routine.event(&inputs.about, EventType::Warning, "ConflictingController", || {
-            format!(
-                "PersistentVolumeClaim {} has a conflicting OwnerReference that acts as a manging controller, the \
-                 retention policy is ignored for this claim",
-                claim.name
-            )
-        });
-    }
-
-    set_owners(inputs, pod, ordinal, routine)
+/// Whether the claims of a pod have the owner references that the retention policy asks for.
+pub(super) fn match_policy(inputs: &Inputs, pod: &ObjectMeta, ordinal: i64) -> bool {
+    existing(inputs, ordinal).all(|claim| change_of_owners(inputs, pod, ordinal, claim).is_none())
 }
 
 /// Sets the owner references of a pod's claims according to the retention policy.
-pub(super) fn set_owners(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
-    for claim in existing(inputs, ordinal).filter(|claim| !has_namesake(inputs, pod, claim)) {
-        if let Some(patch) = change_of_owners(inputs, pod, ordinal, claim) {
-            routine.call(|| Call::patch(Kind::PersistentVolumeClaim, claim.key(), patch))??;
+pub(super) fn set_owners(inputs: &Inputs, pod: &ObjectMeta, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
+    let deletes = policy(inputs) != (false, false);
+    for claim in existing(inputs, ordinal) {
+        if deletes && (has_other_controller(inputs, pod, claim) || has_namesake(inputs, pod, claim)) {
+            // The spelling is upstream's.
+            routine.event(&inputs.about, EventType::Warning, "ConflictingController", || {
+                format!(
+                    "PersistentVolumeClaim {} has a conflicting OwnerReference that acts as a manging controller, the \
+                     retention policy is ignored for this claim",
+                    claim.name
+                )
+            });
+        }
+
+        let Some(patch) = change_of_owners(inputs, pod, ordinal, claim) else { continue };
+        let outcome = routine.call(|| Call::patch(Kind::PersistentVolumeClaim, claim.key(), patch))?;
+        let answer = outcome.map_err(|status| not_updated(&claim.name, status))?;
+        if let Some(version) = answer.object().map(|claim| claim.meta().resource_version) {
+            routine.ask(|| Effect::Wrote(Kind::PersistentVolumeClaim, version));
         }
     }
     Ok(())
 }
 
-/// Whether an earlier set or pod with the same name owns a claim, which is then left to the garbage collector.
-fn has_namesake(inputs: &Inputs, pod: &Pod, claim: &ObjectMeta) -> bool {
-    let of = |kind, meta: &ObjectMeta| claim.owners.iter().any(|it| it.uid != meta.uid && names(it, kind, &meta.name));
-    of(Kind::StatefulSet, &inputs.set.meta) || of(Kind::Pod, &pod.meta)
+fn not_updated(claim: &str, mut status: Status) -> Interrupt {
+    status.message = format!("could not update claim {claim} for delete policy ownerRefs: {}", status.message).into();
+    status.into()
 }
 
-fn has_other_controller(inputs: &Inputs, pod: &Pod, claim: &ObjectMeta) -> bool {
-    claim.owners.iter().any(|owner| owner.controller && ![inputs.set.meta.uid, pod.meta.uid].contains(&owner.uid))
+/// Whether an earlier set or pod with the same name owns a claim, which is then left to the garbage collector.
+fn has_namesake(inputs: &Inputs, pod: &ObjectMeta, claim: &ObjectMeta) -> bool {
+    let of = |kind, meta: &ObjectMeta| claim.owners.iter().any(|it| it.uid != meta.uid && names(it, kind, &meta.name));
+    of(Kind::StatefulSet, &inputs.set.meta) || of(Kind::Pod, pod)
+}
+
+fn has_other_controller(inputs: &Inputs, pod: &ObjectMeta, claim: &ObjectMeta) -> bool {
+    claim.owners.iter().any(|owner| owner.controller && ![inputs.set.meta.uid, pod.uid].contains(&owner.uid))
 }
 
 /// The patch that leaves the set, the pod or neither as an owner of a claim. `None` if that is so already.
-fn change_of_owners(inputs: &Inputs, pod: &Pod, ordinal: i64, claim: &ObjectMeta) -> Option<Patch> {
+fn change_of_owners(inputs: &Inputs, pod: &ObjectMeta, ordinal: i64, claim: &ObjectMeta) -> Option<Patch> {
+    if has_namesake(inputs, pod, claim) {
+        return None;
+    }
+
     let set = &inputs.set.meta;
     let (with_set, with_pod) = policy(inputs);
     let with_pod = with_pod && !inputs.ordinals().contains(&ordinal);
     let owns = |uid| claim.owners.iter().any(|owner| owner.uid == uid);
 
     if !(with_set || with_pod) || has_other_controller(inputs, pod, claim) {
-        let ours = [set.uid, pod.meta.uid];
+        let ours = [set.uid, pod.uid];
         return ours.into_iter().any(owns).then(|| Patch::DropOwners { uid: claim.uid, owners: Arc::new(ours) });
     }
 
     let wanted = if with_pod {
-        Adoption { replaces: Some(set.uid), ..adoption(Kind::Pod, &pod.meta) }
+        Adoption { replaces: Some(set.uid), ..adoption(Kind::Pod, pod) }
     } else {
-        Adoption { replaces: Some(pod.meta.uid), ..adoption(Kind::StatefulSet, set) }
+        Adoption { replaces: Some(pod.uid), ..adoption(Kind::StatefulSet, set) }
     };
     let controls = claim.controller().is_some_and(|owner| owner.uid == wanted.controller.uid);
     (!controls || wanted.replaces.is_some_and(owns))

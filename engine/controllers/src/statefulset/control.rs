@@ -7,10 +7,11 @@ use k8s_openapi::api::apps::v1::StatefulSetStatus;
 use kernel::sort::SharedSort;
 
 use super::history::Revisions;
-use super::{Inputs, available, claims, identity, serves, status};
+use super::{Inputs, available, claims, identity, status};
 use crate::revisions;
+use kernel::Instant;
 use objects::event::EventType;
-use objects::{Key, Kind, Object, Pod};
+use objects::{Key, Kind, Object, ObjectMeta, Pod};
 use protocol::client::connection::Call;
 use protocol::client::routine::{Asked, Effect, Interrupt, Outcome, Routine, Step};
 use protocol::request::DeleteOptions;
@@ -33,7 +34,7 @@ pub(super) fn sync(
     if inputs.set.meta.deleting() {
         return Ok((reported, None));
     }
-    let places = Places::of(inputs, pods);
+    let places = Places::of(inputs, pods, now);
     let done = replicas(inputs, &places, revisions, routine)
         .and_then(|stop| if stop { Ok(true) } else { condemned(inputs, &places, routine) });
     let error = match done {
@@ -65,7 +66,7 @@ struct Places<'a> {
 }
 
 impl<'a> Places<'a> {
-    fn of(inputs: &Inputs, pods: &[&'a Pod]) -> Self {
+    fn of(inputs: &Inputs, pods: &[&'a Pod], now: Instant) -> Self {
         let ordinals = inputs.ordinals();
         let mut wanted: Vec<(i64, Option<&Pod>)> =
             ordinals.clone().take(pods.len() + MAX_MISSING).map(|ordinal| (ordinal, None)).collect();
@@ -81,7 +82,7 @@ impl<'a> Places<'a> {
             }
         }
         condemned.shared_sort_by_key(|(ordinal, _)| -ordinal);
-        let unavailable = |pod: &Pod| pod.meta.deleting() || !serves(pod);
+        let unavailable = |pod: &Pod| pod.meta.deleting() || !available(pod, inputs.min_ready(), now);
         let missing = wanted.iter().any(|(_, pod)| pod.is_none());
         let first = wanted.iter().filter_map(|(_, pod)| *pod).find(|pod| unavailable(pod));
         let first = first.or_else(|| condemned.iter().rev().map(|(_, pod)| *pod).find(|pod| unavailable(pod)));
@@ -112,7 +113,7 @@ fn replicas(inputs: &Inputs, places: &Places<'_>, revisions: &Revisions, routine
             return Ok(true);
         }
         if pod.status.phase == objects::Phase::Pending {
-            claims::complete(inputs, pod, *ordinal, routine)?;
+            complete(inputs, pod, *ordinal, routine)?;
         }
         if pod.meta.deleting() || !available(pod, min_ready, routine.now()) {
             return Ok(true);
@@ -125,10 +126,27 @@ fn replicas(inputs: &Inputs, places: &Places<'_>, revisions: &Revisions, routine
 /// Creates the claims of a missing pod.
 fn prepare(inputs: &Inputs, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
     let result = claims::create_missing(inputs, ordinal, routine);
+    record_failure(inputs, "Create", ordinal, result, routine)
+}
+
+/// For a pending pod: creates its missing claims, and sets the owners of the others.
+fn complete(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
+    claims::create_missing(inputs, ordinal, routine)?;
+    set_owners(inputs, &pod.meta, ordinal, routine)
+}
+
+fn set_owners(inputs: &Inputs, pod: &ObjectMeta, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
+    let result = claims::set_owners(inputs, pod, ordinal, routine);
+    record_failure(inputs, "Update", ordinal, result, routine)
+}
+
+/// Records an error about the claims of a pod as a failed creation or update of the pod, and passes it on.
+fn record_failure(inputs: &Inputs, verb: &str, ordinal: i64, result: Step<()>, routine: &mut Routine<'_>) -> Step<()> {
     if let Err(Interrupt::Failed(why)) = &result {
         let set = &inputs.set.meta.name;
-        routine.event(&inputs.about, EventType::Warning, "FailedCreate", || {
-            format!("Create Pod {set}-{ordinal} in StatefulSet {set} failed error: {why}")
+        let reason = if verb == "Create" { "FailedCreate" } else { "FailedUpdate" };
+        routine.event(&inputs.about, EventType::Warning, reason, || {
+            format!("{verb} Pod {set}-{ordinal} in StatefulSet {set} failed error: {why}")
         });
     }
     result
@@ -136,26 +154,46 @@ fn prepare(inputs: &Inputs, ordinal: i64, routine: &mut Routine<'_>) -> Step<()>
 
 /// Corrects the identity labels and the volumes of a pod, and the owner references of its claims.
 fn repair(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
-    claims::set_owners(inputs, pod, ordinal, routine)?;
+    let has_identity = identity::matches(inputs, pod, ordinal);
+    let has_volumes = identity::has_volumes(inputs, pod, ordinal);
+    // The claims of a pending pod have just been completed.
+    let has_owners = pod.status.phase == objects::Phase::Pending || claims::match_policy(inputs, &pod.meta, ordinal);
+    if has_identity && has_volumes && has_owners {
+        return Ok(());
+    }
 
-    let outcome = if !identity::has_volumes(inputs, pod, ordinal) {
+    if !has_volumes {
+        let result = claims::create_missing(inputs, ordinal, routine);
+        record_failure(inputs, "Update", ordinal, result, routine)?;
+    }
+    if !has_owners {
+        set_owners(inputs, &pod.meta, ordinal, routine)?;
+    }
+
+    let outcome = if !has_volumes {
         // The API server refuses this, so the set is stuck until someone deletes the pod.
-        claims::create_missing(inputs, ordinal, routine)?;
         routine.call(|| Call::patch(Kind::Pod, pod.meta.key(), identity::volume_patch(inputs, ordinal)))?
-    } else if !identity::matches(inputs, pod, ordinal) {
+    } else if !has_identity {
         routine.call(|| Call::update(Object::Pod(identity::labelled(inputs, pod, ordinal))))?
     } else {
-        return Ok(());
+        routine.call(|| Call::update(Object::Pod(pod.clone())))?
     };
 
-    let Err(status) = outcome else { return Ok(()) };
-    if !status.is_conflict() {
-        routine.event(&inputs.about, EventType::Warning, "FailedUpdate", || {
-            let set = &inputs.set.meta.name;
-            format!("Update Pod {} in StatefulSet {set} failed error: {}", pod.meta.name, status.message)
-        });
+    match outcome {
+        Ok(answer) => {
+            if let Some(written) = answer.object() {
+                routine.ask(|| Effect::Wrote(Kind::Pod, written.meta().resource_version));
+            }
+        }
+        // Upstream tries again, and then finds nothing left to do.
+        Err(status) if status.is_conflict() && has_identity && has_volumes => {}
+        Err(status) if status.is_conflict() => return Err(status.into()),
+        Err(status) => return record_failure(inputs, "Update", ordinal, Err(status.into()), routine),
     }
-    Err(status.into())
+    routine.event(&inputs.about, EventType::Normal, "SuccessfulUpdate", || {
+        format!("Update Pod {} in StatefulSet {} successful", pod.meta.name, inputs.set.meta.name)
+    });
+    Ok(())
 }
 
 /// Handles all ordinals concurrently, in batches that double in size, until one has an error.
@@ -194,7 +232,7 @@ fn batch(
             None => missing.extend(attempt(prepare(inputs, ordinal, routine))?.then_some(ordinal)),
             Some(pod) if pod.status.phase.terminal() => ended.extend((!pod.meta.deleting()).then_some(pod)),
             Some(pod) if pod.status.phase == objects::Phase::Pending => {
-                attempt(claims::complete(inputs, pod, ordinal, routine))?;
+                attempt(complete(inputs, pod, ordinal, routine).and_then(|()| repair(inputs, pod, ordinal, routine)))?;
             }
             Some(pod) => running.push((ordinal, pod)),
         }
@@ -211,7 +249,9 @@ fn batch(
 /// Deletes superfluous pods.
 fn condemned(inputs: &Inputs, places: &Places<'_>, routine: &mut Routine<'_>) -> Step<Stop> {
     for (ordinal, pod) in &places.condemned {
-        claims::set_owners(inputs, pod, *ordinal, routine)?;
+        if !claims::match_policy(inputs, &pod.meta, *ordinal) {
+            claims::set_owners(inputs, &pod.meta, *ordinal, routine)?;
+        }
     }
     if !inputs.one_by_one() {
         let to_delete = places.condemned.iter().map(|(_, pod)| *pod).filter(|pod| !pod.meta.deleting());
@@ -287,6 +327,16 @@ fn create(inputs: &Inputs, ordinals: &[i64], revisions: &Revisions, routine: &mu
         record_outcome(inputs, "Create", &format!("{}-{ordinal}", inputs.set.meta.name), outcome, asked);
     };
     let outcomes = routine.call_all(ordinals.len(), &mut call, &then)?;
+
+    // The claims of a refused pod get their owners too. Those of the others get them while their pods are pending.
+    for (ordinal, outcome) in ordinals.iter().zip(&outcomes) {
+        if outcome.as_ref().is_err_and(|status| !status.is_already_exists()) {
+            let set = &inputs.set.meta;
+            let pod = ObjectMeta::named(&set.namespace, &format!("{}-{ordinal}", set.name));
+            set_owners(inputs, &pod, *ordinal, routine)?;
+        }
+    }
+
     // Also for a name that is taken: the end of another owner's pod does not enqueue this set.
     outcomes.into_iter().find_map(Result::err).map_or(Ok(()), |status| Err(Interrupt::from(status)))
 }

@@ -97,6 +97,7 @@ pub(super) fn pod(inputs: &Inputs, template: &PodTemplate, revision: &str, ordin
         spec.volumes = Some(volumes(inputs, ordinal).chain(others).collect());
     }
     let mut pod = pod_control::pod(Kind::StatefulSet, &set.meta, template, PodSpec::new(spec), &name);
+    pod.meta.generate_name = Some(name[..=set.meta.name.len()].into());
     let labels_of_pod: &mut Labels = Arc::make_mut(&mut pod.meta.labels);
     for (key, value) in labels(inputs, ordinal) {
         labels_of_pod.insert(key.into(), value.into());

@@ -71,9 +71,7 @@ pub(super) fn generate_selector(job: &mut Job) {
         }
     }
     let selector = spec.selector.get_or_insert_default().match_labels.get_or_insert_default();
-    if !OWNER_LABELS.iter().any(|key| selector.contains_key(*key)) {
-        selector.insert(OWNER_LABELS[1].to_owned(), uid);
-    }
+    selector.entry(OWNER_LABELS[1].to_owned()).or_insert(uid);
 }
 
 /// A Job without labels gets those of its pod template, whenever it is decoded.

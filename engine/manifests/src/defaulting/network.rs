@@ -131,6 +131,9 @@ pub(super) fn endpoints(endpoints: &mut Endpoints) {
 }
 
 pub(super) fn endpoint_slice(slice: &mut EndpointSlice) {
+    // Storage does not tell an empty list from a missing one.
+    slice.endpoints.take_if(|endpoints| endpoints.is_empty());
+    slice.ports.take_if(|ports| ports.is_empty());
     for port in slice.ports.iter_mut().flatten() {
         port.name.get_or_insert_default();
         port.protocol.get_or_insert_with(|| "TCP".to_owned());

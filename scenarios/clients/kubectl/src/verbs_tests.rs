@@ -184,6 +184,17 @@ fn undo_puts_the_older_template_back() {
 }
 
 #[test]
+fn undo_warns_of_an_applied_object_even_if_it_fails() {
+    let mut server = with_deployment();
+    server.objects.get_mut(DEPLOYMENT).expect("it is there")["metadata"]["annotations"] =
+        json!({"kubectl.kubernetes.io/last-applied-configuration": "{}"});
+    let stderr = server.kubectl("rollout undo deployment/web").stderr;
+    let lines: Vec<&str> = stderr.lines().collect();
+    assert!(lines[0].starts_with("Warning: resource deployments/web was previously managed with"), "{stderr}");
+    assert_eq!(lines[1..], ["error: no rollout history found for deployment \"web\""]);
+}
+
+#[test]
 fn rollout_status_prints_a_line_for_each_change() {
     let mut server = with_deployment();
     let state = |updated: u32, available: u32| {
@@ -374,6 +385,8 @@ fn daemon_sets_have_revisions_to_go_back_to() {
     assert_eq!(server.kubectl("rollout history ds/agent"), history);
     let skipped = printed("daemonset.apps/agent skipped rollback (current template already matches revision 2)\n");
     assert_eq!(server.kubectl("rollout undo ds/agent --to-revision=2"), skipped);
+    let planned = server.kubectl("rollout undo ds/agent --dry-run=client").stdout;
+    assert!(planned.starts_with("daemonset.apps/agent will roll back to Pod Template:\n"), "{planned}");
     assert_eq!(server.kubectl("rollout undo ds/agent"), printed("daemonset.apps/agent rolled back\n"));
     let image = &server.objects["daemonsets/default/agent"]["spec"]["template"]["spec"]["containers"][0]["image"];
     assert_eq!(image, "a");

@@ -61,6 +61,10 @@ fn split_id(object: &FinalObject) -> (String, &str) {
 }
 
 fn read_prefix(object: &FinalObject) -> Option<&str> {
+    // The pod of a StatefulSet has a prefix, but its name is not random.
+    if object.content["metadata"]["labels"]["statefulset.kubernetes.io/pod-name"].is_string() {
+        return None;
+    }
     object.content["metadata"]["generateName"].as_str().filter(|prefix| !prefix.is_empty())
 }
 

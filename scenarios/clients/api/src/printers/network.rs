@@ -105,7 +105,9 @@ pub(super) fn endpoints(object: &Value, now: i64) -> Vec<String> {
             all.extend(addresses.clone().map(|ip| join_host_port(ip, &number.to_string())));
         }
     }
-    vec![name(object).into(), or_none(first_three(&all, ",")), age(object, now)]
+    // Pods that are not ready leave the cell empty.
+    let cell = if list(object, "/subsets").is_empty() { "<none>".into() } else { first_three(&all, ",") };
+    vec![name(object).into(), cell, age(object, now)]
 }
 
 /// Go's `net.JoinHostPort`: an IPv6 address is put in brackets.
@@ -227,6 +229,7 @@ mod tests {
         let object = json!({"metadata": {"name": "e"}, "subsets": [{"addresses": ips, "ports": [{"port": 80}]}]});
         assert_eq!(endpoints(&object, 0)[1], "10.0.0.1:80,10.0.0.2:80,10.0.0.3:80 + 2 more...");
         assert_eq!(endpoints(&json!({}), 0)[1], "<none>");
+        assert_eq!(endpoints(&json!({"subsets": [{"notReadyAddresses": [{"ip": "10.0.0.1"}]}]}), 0)[1], "");
         let slice = json!({"addressType": "IPv4", "endpoints": [{"addresses": ["10.0.0.1"]}]});
         assert_eq!(endpoint_slice(&slice, 0)[1..4], ["IPv4", "<unset>", "10.0.0.1"]);
     }

@@ -4,8 +4,9 @@
 //! pkg/polymorphichelpers/history.go.
 //! Left out, with an error: -o.
 
+use std::collections::BTreeMap;
+
 use api::json::{number, text};
-use kernel::sort::SharedSort;
 use serde_json::Value;
 
 use super::super::describe::template;
@@ -47,24 +48,20 @@ fn history_of(session: &mut Session, info: &Info, wanted: i64) -> Step<String> {
     }
     let deployment = session.get(&info.resource, info.namespace.as_deref(), &info.name)?;
     let sets = replica_sets(session, deployment)?;
-    let mut revisions: Vec<(i64, &Value)> = sets.iter().filter_map(|set| Some((revision(set)?, set))).collect();
-    revisions.shared_sort_by_key(|(revision, _)| *revision);
+    let revisions: BTreeMap<i64, &Value> = sets.iter().filter_map(|set| Some((revision(set)?, set))).collect();
+    if revisions.is_empty() {
+        return Ok("No rollout history found.".into());
+    }
     if wanted > 0 {
-        let Some((_, set)) = revisions.iter().find(|(revision, _)| *revision == wanted) else {
+        let Some(set) = revisions.get(&wanted) else {
             return Err(Failure::message("unable to find the specified revision").into());
         };
         // The template is not aligned: kubectl prints the tabs.
         return Ok(template::describe(set, text(set, CHANGE_CAUSE)));
     }
-    if revisions.is_empty() {
-        return Ok("No rollout history found.".into());
-    }
-    let mut table = String::from("REVISION\tCHANGE-CAUSE\n");
-    for (revision, set) in revisions {
-        let cause = Some(text(set, CHANGE_CAUSE)).filter(|c| !c.is_empty()).unwrap_or("<none>");
-        table.push_str(&format!("{revision}\t{cause}\n"));
-    }
-    Ok(tabwriter::align(&table))
+    let of_template = |set| text(set, "/spec/template/metadata/annotations/kubernetes.io~1change-cause");
+    let cause = |set| Some(text(set, CHANGE_CAUSE)).filter(|cause| !cause.is_empty()).unwrap_or(of_template(set));
+    Ok(format_table(revisions.into_iter().map(|(revision, set)| (revision, cause(set))).collect()))
 }
 
 fn history_of_revisions(session: &mut Session, info: &Info, wanted: i64) -> Step<String> {
@@ -78,13 +75,13 @@ fn history_of_revisions(session: &mut Session, info: &Info, wanted: i64) -> Step
             None => Err(Failure::message("unable to find the specified revision").into()),
         };
     }
-    // The history of StatefulSets has no change causes.
-    let with_causes = info.resource.kind == "DaemonSet";
-    let mut table = String::from(if with_causes { "REVISION\tCHANGE-CAUSE\n" } else { "REVISION\n" });
-    for revision in found {
-        let cause = Some(text(revision, CHANGE_CAUSE)).filter(|c| !c.is_empty()).unwrap_or("<none>");
-        let cause = if with_causes { format!("\t{cause}") } else { String::new() };
-        table.push_str(&format!("{}{cause}\n", number(revision, "/revision")));
+    Ok(format_table(found.into_iter().map(|it| (number(it, "/revision"), text(it, CHANGE_CAUSE))).collect()))
+}
+
+fn format_table(causes: BTreeMap<i64, &str>) -> String {
+    let mut table = String::from("REVISION\tCHANGE-CAUSE\n");
+    for (revision, cause) in causes {
+        table.push_str(&format!("{revision}\t{}\n", if cause.is_empty() { "<none>" } else { cause }));
     }
-    Ok(tabwriter::align(&table))
+    tabwriter::align(&table)
 }

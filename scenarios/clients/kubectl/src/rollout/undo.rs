@@ -13,12 +13,14 @@ use super::super::flags::{Args, DryRun};
 use super::super::replay::{Session, Step, attempt};
 use super::super::{ApiCall, ApiVerb, PatchType};
 use super::{revision, revisions};
+use crate::applied::LAST_APPLIED;
 use crate::deployments::{replica_sets, template_without_hash};
 use crate::info::Info;
+use crate::writing;
 
 /// Annotations of the Deployment that an undo keeps.
 const KEPT: &[&str] = &[
-    "kubectl.kubernetes.io/last-applied-configuration",
+    LAST_APPLIED,
     "deployment.kubernetes.io/revision",
     "deployment.kubernetes.io/revision-history",
     "deployment.kubernetes.io/desired-replicas",
@@ -31,12 +33,24 @@ pub(crate) fn undo(session: &mut Session, args: &Args) -> Step<()> {
     let dry_run = args.dry_run()?;
     let (infos, mut failures) = super::infos(session, args)?;
     for info in &infos {
+        warn_if_applied(session, info);
         match attempt(undo_one(session, info, to_revision, dry_run))? {
-            Ok(outcome) => session.print_line(&format!("{} {outcome}{}", info.full_name(), dry_run.suffix())),
+            Ok(outcome) => writing::print_result(session, args, &info.resource, &info.object, &outcome, dry_run)?,
             Err(failure) => failures.push(failure),
         }
     }
     Ok(Failure::collect(failures)?)
+}
+
+fn warn_if_applied(session: &mut Session, info: &Info) {
+    if info.object["metadata"]["annotations"].get(LAST_APPLIED).is_some() {
+        session.warn(&format!(
+            "resource {}/{} was previously managed with 'kubectl apply'. Rolling back will not update the \
+             {LAST_APPLIED} annotation, which may cause unexpected behavior on future 'kubectl apply' operations. \
+             Consider using 'kubectl apply' with your previous configuration file instead.",
+            info.resource.plural, info.name
+        ));
+    }
 }
 
 fn undo_one(session: &mut Session, info: &Info, to_revision: i64, dry_run: DryRun) -> Step<String> {
@@ -101,7 +115,7 @@ fn undo_revision(session: &mut Session, info: &Info, to_revision: i64, dry_run: 
     }
     let Some(revision) = revisions::find(&found, to_revision) else { return Err(unknown().into()) };
     if dry_run.is_local() {
-        return Ok(template::describe(&revisions::with_template(revision), ""));
+        return Ok(format!("will roll back to {}", template::describe(&revisions::with_template(revision), "")));
     }
     if revisions::matches(object, revision) {
         return Ok(format!("skipped rollback (current template already matches revision {to_revision})"));

@@ -132,14 +132,15 @@ impl Seen {
 
         let namespace = metadata["namespace"].as_str().map(|name| format!("{name}/")).unwrap_or_default();
         let name = match (metadata["name"].as_str(), metadata["generateName"].as_str()) {
-            (Some(name), Some(prefix)) => {
+            // The pod of a StatefulSet has a prefix, but its name is not random.
+            (Some(name), Some(prefix)) if metadata["labels"]["statefulset.kubernetes.io/pod-name"] != name => {
                 let prefix = format!("{resource}/{namespace}{prefix}");
                 let numbers = generated.entry(prefix.clone()).or_default();
                 let next = numbers.len() + 1;
                 chosen.push(text(&content["metadata"]["name"].take()));
                 format!("{prefix}#{}", numbers.entry(name.to_owned()).or_insert(next))
             }
-            (Some(name), None) => format!("{resource}/{namespace}{name}"),
+            (Some(name), _) => format!("{resource}/{namespace}{name}"),
             (None, _) => "an answer".to_owned(),
         };
 

@@ -157,7 +157,10 @@ fn record_object(generated: &mut Generated, object: &Object, nodes: &[Arc<Object
     if let Some(deletion) = &meta.deletion {
         generated.add_stamp(count_seconds(deletion.at));
     }
-    if let Some(suffix) = meta.generate_name.as_ref().and_then(|prefix| meta.name.strip_prefix(&**prefix)) {
+    // The pod of a StatefulSet has a prefix, but its ordinal is not random.
+    if let Some(suffix) = meta.generate_name.as_ref().and_then(|prefix| meta.name.strip_prefix(&**prefix))
+        && meta.labels.get("statefulset.kubernetes.io/pod-name").is_none()
+    {
         generated.add_value(suffix, Form::NamePart);
     }
     // A controller appends the hash of a template, or the minute of a CronJob's run.
