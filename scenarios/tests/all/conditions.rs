@@ -134,6 +134,17 @@ fn an_omitted_field_does_not_differ_from_an_empty_one() {
 }
 
 #[test]
+fn the_lists_of_an_empty_slice_can_be_counted() {
+    let script = r#"cluster();
+        kubectl("create service clusterip web --tcp=80");
+        run_for("5s");
+        let slice = list("endpointslices").filter(|slice| slice.name.starts_with("web"))[0];
+        expect_eq([slice.endpoints.len(), slice.ports.len()], [0, 0]);
+        expect(kubectl(`get endpointslice ${slice.name} -o yaml`).stdout.contains("endpoints: null"), "as upstream");"#;
+    Folder::outside_of_repositories().script(script).ends(0);
+}
+
+#[test]
 fn a_missing_value_is_awaited_and_named_but_stops_a_guard() {
     let script = r#"at("+5s", || kubectl("create job report --image=busybox:1.36 -- true"));
         let is_done = || list("jobs")[0].status.succeeded == 1;

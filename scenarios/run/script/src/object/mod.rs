@@ -196,6 +196,8 @@ impl Object {
     fn top_level(&self, name: &str) -> Result<Dynamic, Problem> {
         const USUAL: [&str; 6] = ["apiVersion", "kind", "metadata", "spec", "status", "data"];
         match self.json().get(name) {
+            // An empty slice has `null` for its lists, and scripts count their items.
+            Some(Value::Null) if self.json()["kind"] == "EndpointSlice" => Ok(rhai::Array::new().into()),
             Some(field) => Ok(to_script(field)),
             None if USUAL.contains(&name) => Ok(Dynamic::UNIT),
             None => {
