@@ -20,6 +20,8 @@ pub(super) const VALUE: char = '\u{fdd0}';
 const TIME: char = '\u{fdd1}';
 const END: char = '\u{fdef}';
 
+/// A larger file is a saved cluster or a load, and not what a user has written. [bytes]
+const MAX_INPUT: u64 = 8 << 20;
 /// Floating-point arithmetic may be off by this much.
 const ROUNDING: Nanos = 2;
 
@@ -59,15 +61,7 @@ impl<'a> Masks<'a> {
     pub fn of(run: &'a Run, script: &str) -> Self {
         let mut generated = run.outline.generated.clone();
         generated.add_supplied(script);
-        // The terminal reads the script's whole folder, with the other tests and their stored results.
-        let is_of_test =
-            |path: &Path| path.extension().is_some_and(|it| it == "rhai" || it == "snapshot" || it == "md");
-        for path in run.outline.inputs.iter().filter(|path| !is_of_test(path)) {
-            // Folders and binary files have no times of the user's.
-            if let Ok(text) = std::fs::read_to_string(path) {
-                generated.add_source(&text);
-            }
-        }
+        record_inputs(&mut generated, run);
         // A whole second may just as well be a value of the user's.
         for time in run.outline.times.texts.iter().filter(|time| time.contains('.')) {
             generated.add_value(time, Form::Duration);
@@ -107,6 +101,19 @@ impl<'a> Masks<'a> {
         let ScriptTimes { instants, measured, .. } = self.times;
         let is_difference = |start: &Nanos| instants.range(around(start.saturating_add(time))).any(|end| end > start);
         measured.range(around(time)).next().is_some() || [0].iter().chain(instants).any(is_difference)
+    }
+}
+
+/// The times in the files that the script has read are the user's, even if the clock has shown them too.
+fn record_inputs(generated: &mut Generated, run: &Run) {
+    let Some(session) = &run.session else { return };
+    let files = session.files().unrecorded();
+    // The terminal reads the script's whole folder, with the other tests and their stored results.
+    let is_of_test = |path: &Path| path.extension().is_some_and(|it| it == "rhai" || it == "snapshot" || it == "md");
+    for path in run.outline.inputs.iter().filter(|path| !is_of_test(path)) {
+        if let Ok(text) = files.read_up_to(path, MAX_INPUT) {
+            generated.add_source(&text);
+        }
     }
 }
 

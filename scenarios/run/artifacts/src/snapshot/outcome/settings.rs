@@ -75,7 +75,9 @@ impl<'a> Settings<'a> {
 
     /// What may hold pods back without a warning.
     pub fn of_delay(&self) -> Option<String> {
-        let all = self.list_delays();
+        let mut all = self.list_delays();
+        all.extend(self.of_containers("startupProbe/initialDelaySeconds"));
+        all.extend(self.of_containers("readinessProbe/initialDelaySeconds"));
         (!all.is_empty()).then(|| format!("no pod reports a new error; {}", all.join(", ")))
     }
 
@@ -83,7 +85,9 @@ impl<'a> Settings<'a> {
     pub fn of_replacement(&self, is_on_lost_node: bool) -> Option<String> {
         let pod = &self.template()["spec"];
         let mut all = self.list_delays();
-        all.extend(self.of_containers("lifecycle/preStop"));
+        for field in ["startupProbe", "readinessProbe", "lifecycle/preStop"] {
+            all.extend(self.of_containers(field));
+        }
         all.extend(quote_field(pod, "terminationGracePeriodSeconds"));
         if is_on_lost_node {
             let by_default = "no toleration shortens the time for which a pod stays on a lost node";
@@ -103,8 +107,6 @@ impl<'a> Settings<'a> {
             if has_own_scheduler { quote_field(pod, "schedulerName") } else { None },
             self.of_init_containers(),
             self.of_containers("lifecycle/postStart"),
-            self.of_containers("startupProbe/initialDelaySeconds"),
-            self.of_containers("readinessProbe/initialDelaySeconds"),
         ];
         all.into_iter().flatten().collect()
     }
