@@ -148,7 +148,7 @@ fn a_gate_fails_only_for_a_loss_that_the_base_did_not_have() {
     gate(&erased.replace("postgres:", "pg:"), &erased).ends(0);
     gate(&kept, &format!("{bare}---\n{claim}\n")).ends(1).says("where it no longer mounts a volume");
 
-    // A mistyped path leaves the data in the container, unless the store is told of the new folder.
+    // A mistyped path leaves the data in the container, unless a setting names the new folder.
     let write_moved = |more| write_store("db", "shop/postgres:17", 1, &[("/var/lib/postgres", false)], &more);
     gate(&kept, &write_moved(json!({}))).ends(1).says("where it no longer mounts a volume");
     gate(&kept, &write_moved(json!({"args": ["-c", "data_directory=/var/lib/postgres/data"]}))).ends(0);

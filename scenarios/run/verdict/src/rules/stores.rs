@@ -81,7 +81,7 @@ pub fn has_lasting_data(pod: &PodSpec, folder: &str) -> bool {
         || lasting.any(|path| is_within(folder, path) || is_within(path, folder))
 }
 
-/// Whether a store's volume has moved away from its data `folder`, and nothing else can have told the store so.
+/// Whether a store's volume has moved away from its data `folder`, and no setting can have moved the data with it.
 pub(super) fn has_only_moved_mount(old: &PodSpec, new: &PodSpec, folder: &str) -> bool {
     let strip_mounts = |container: &Container| Container { volume_mounts: None, ..container.clone() };
     let is_same_program = old.containers.iter().map(strip_mounts).eq(new.containers.iter().map(strip_mounts));

@@ -208,7 +208,7 @@ pub(super) fn awaits_retry(workload: &Workload, span: &Span) -> bool {
     (is_stuck || obstacles::is_flapping(workload, before)) && !has_rollout(workload, span)
 }
 
-/// How long pods were missing after a loss, which may have happened in an earlier step. A start and a scale-up are none.
+/// How long pods were missing after a loss, also one of an earlier step. A start and a scale-up are no losses.
 fn measure_shortage(workload: &Workload, span: &Span) -> Option<Times> {
     let changes = workload.pods.changes_in(0..span.period.end);
     let is_deleted = workload.rollout.at(span.last()).is_some_and(|rollout| rollout.state == RolloutState::Deleted);
