@@ -94,6 +94,7 @@ mod real_controllers;
 #[cfg(unix)]
 mod real_programs;
 mod recorded_causes;
+mod recorded_sequences;
 mod recorded_verdicts;
 #[cfg(unix)]
 mod rendering;
