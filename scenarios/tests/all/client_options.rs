@@ -91,7 +91,8 @@ fn apply_without_overwrite_keeps_what_others_have_changed() {
 
 #[test]
 fn reconcile_narrows_a_rule_and_replaces_the_role_of_a_binding() {
-    let commands = r#"to() { kubectl create "$@" --dry-run=client -o yaml | kubectl auth reconcile --remove-extra-permissions -f -; }
+    let commands = r#"to() { kubectl create "$@" -n default --dry-run=client -o yaml |
+            kubectl auth reconcile --remove-extra-permissions -f -; }
         to role r --verb=get,list --resource=pods
         to role r --verb=get --resource=pods
         to rolebinding b --clusterrole=admin --user=ann

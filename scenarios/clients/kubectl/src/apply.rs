@@ -14,6 +14,7 @@ use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::get::output::Format;
 use super::info::Info;
+use super::prune::Pruner;
 use super::replay::{Session, Step, attempt};
 use super::writing::{unversioned, validation};
 use super::{ApiCall, ApiVerb, PatchType, apply_migration, manifest, patch, prune, record, replace, writing};
@@ -44,15 +45,15 @@ const MAX_PATCH_TRIES: usize = 5;
 const BACK_OFF: u64 = 1_000_000_000;
 
 pub(crate) fn apply(session: &mut Session, args: &Args) -> Step<()> {
-    if let Some(word) = args.words.first() {
-        return Err(args.usage(format!("Unexpected args: {:?}", [word]).replace('"', "")).into());
+    if !args.words.is_empty() {
+        return Err(args.usage(format!("Unexpected args: [{}]", args.words.join(" "))).into());
     }
+    let dry_run = args.dry_run()?;
     if !manifest::are_given(args) {
         return Err(Failure::message("must specify one of -f and -k").into());
     }
-    let dry_run = args.dry_run()?;
+    let mut pruner = Pruner::requested(session, args)?;
     check(args, dry_run)?;
-    prune::check(args)?;
     let format = Format::requested(session, args)?;
     let mut found = manifest::read(session, args)?;
     if found.infos.is_empty() && found.failures.is_empty() {
@@ -76,7 +77,10 @@ pub(crate) fn apply(session: &mut Session, args: &Args) -> Step<()> {
                 if matches!(format, None | Some(Format::Name)) || !args.has("output") {
                     writing::print_result(session, args, &info.resource, &object, outcome, dry_run)?;
                 }
-                applied.extend((args.has("output") || args.bool("prune")).then_some(object));
+                if let Some(pruner) = &mut pruner {
+                    pruner.keep(&object);
+                }
+                applied.extend(args.has("output").then_some(object));
             }
             Err(failure) => found.failures.push(failure),
         }
@@ -85,8 +89,9 @@ pub(crate) fn apply(session: &mut Session, args: &Args) -> Step<()> {
     if let Some(format) = format.filter(|format| !matches!(format, Format::Name) && args.has("output")) {
         print_objects(session, args, &format, &applied)?;
     }
-    if args.bool("prune") {
-        prune::prune(session, args, &applied, dry_run)?;
+    if let Some(mut pruner) = pruner {
+        pruner.namespaces.extend(session.globals.namespace.clone());
+        pruner.visit(session, args, &mut |session, info| prune::delete(session, args, &info, dry_run))?;
     }
     Ok(())
 }
@@ -95,6 +100,7 @@ pub(crate) fn apply(session: &mut Session, args: &Args) -> Step<()> {
 fn check(args: &Args, dry_run: DryRun) -> Result<(), Failure> {
     let on_server = args.bool("server-side");
     let force = args.bool("force");
+    let has_selector = args.given("selector").is_some();
     let text = match () {
         _ if args.bool("force-conflicts") && !on_server => "--force-conflicts only works with --server-side",
         _ if dry_run == DryRun::Client && on_server => {
@@ -102,7 +108,12 @@ fn check(args: &Args, dry_run: DryRun) -> Result<(), Failure> {
         }
         _ if on_server && force => "--force cannot be used with --server-side",
         _ if dry_run == DryRun::Server && force => "--dry-run=server cannot be used with --force",
+        _ if args.bool("all") && has_selector => "cannot set --all and --selector at the same time",
         _ if args.bool("prune") && force => "--force cannot be used with --prune",
+        _ if args.bool("prune") && !args.bool("all") && !has_selector => {
+            "all resources selected for prune without explicitly passing --all. To prune all resources, pass the --all \
+             flag. If you did not mean to prune all resources, specify a label selector"
+        }
         _ if args.bool("prune") && on_server => {
             "--prune is in alpha and doesn't currently work on objects created by server-side apply"
         }
@@ -127,16 +138,20 @@ are the ways you can resolve this warning:
   stop managing the field (remove it from their configuration).
 See https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts";
 
-/// Sends the manifest itself as a patch. The result: the object and what has happened to it.
-fn apply_on_server(session: &mut Session, args: &Args, info: &Info, dry_run: DryRun) -> Step<(Value, &'static str)> {
-    let call = ApiCall {
+/// The request that sends the manifest itself as a patch.
+pub(crate) fn server_side_call(args: &Args, info: &Info, dry_run: DryRun) -> ApiCall {
+    let patch = info.call(ApiVerb::Patch(PatchType::Apply { force: args.bool("force-conflicts") }));
+    ApiCall {
         body: Some(info.object.clone()),
         subresource: args.given("subresource"),
-        dry_run: dry_run == DryRun::Server,
         field_manager: Some(args.text_or("field-manager", "kubectl").into()),
-        field_validation: Some(validation(args).into()),
-        ..info.call(ApiVerb::Patch(PatchType::Apply { force: args.bool("force-conflicts") }))
-    };
+        ..write_call(args, patch, dry_run)
+    }
+}
+
+/// The result: the object and what has happened to it.
+fn apply_on_server(session: &mut Session, args: &Args, info: &Info, dry_run: DryRun) -> Step<(Value, &'static str)> {
+    let call = server_side_call(args, info, dry_run);
     match attempt(session.call(call.clone()))? {
         Ok(object) => {
             let object = apply_migration::migrate(session, info, &call, object)?;
@@ -150,7 +165,7 @@ fn apply_on_server(session: &mut Session, args: &Args, info: &Info, dry_run: Dry
     }
 }
 
-fn warn_if_deleting(session: &mut Session, info: &Info, object: &Value) {
+pub(crate) fn warn_if_deleting(session: &mut Session, info: &Info, object: &Value) {
     if is_deleting(object) {
         session.warn(&format!("Detected changes to resource {} which is currently being deleted.", info.name));
     }
@@ -158,10 +173,6 @@ fn warn_if_deleting(session: &mut Session, info: &Info, object: &Value) {
 
 /// The result: the object and what has happened to it.
 fn apply_one(session: &mut Session, args: &Args, info: &Info, dry_run: DryRun) -> Step<(Value, &'static str)> {
-    if info.name.is_empty() {
-        let failure = Failure::message("resource name may not be empty");
-        return Err(retrieving(failure, info).into());
-    }
     let modified = with_last_applied(&info.object);
     let live = match attempt(session.get_info(&info.resource, info.namespace.as_deref(), &info.name))? {
         Ok(live) => live.clone(),
@@ -223,13 +234,18 @@ fn create_object(
     }
 }
 
-fn write_call(args: &Args, call: ApiCall, dry_run: DryRun) -> ApiCall {
+pub(crate) fn write_call(args: &Args, call: ApiCall, dry_run: DryRun) -> ApiCall {
     ApiCall {
         dry_run: dry_run == DryRun::Server,
         field_manager: Some(args.text_or("field-manager", "kubectl-client-side-apply").into()),
-        field_validation: Some(validation(args).into()),
+        field_validation: (!is_diff(args)).then(|| validation(args).into()),
         ..call
     }
+}
+
+/// `diff` sends the requests of `apply`, but leaves validation to the server's default and prints no patch.
+fn is_diff(args: &Args) -> bool {
+    args.command == "kubectl diff"
 }
 
 /// Patches the live object, again after a conflict. The flag: there was nothing to change.
@@ -268,6 +284,10 @@ pub(crate) fn patch_live(
             return replace::recreate(session, args, info, modified).map(|object| (object, false));
         }
         if !failure.is_conflict() || tries > MAX_PATCH_TRIES {
+            let failure = failure.with_source("patching", &info.source);
+            if is_diff(args) {
+                return Err(failure.into());
+            }
             let what = format!("applying patch:\n{}\nto:\n{}\nfor:", yaml_out::compact(&patch), described(info));
             return Err(failure.with_source(&what, &info.source).into());
         }

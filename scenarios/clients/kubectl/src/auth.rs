@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::describe::rbac;
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
+use super::get::output::Format;
 use super::replay::{Session, Step};
 use super::tabwriter::Columns;
 use super::{ApiCall, ApiVerb};
@@ -72,7 +73,8 @@ pub(crate) fn can_i(session: &mut Session, args: &Args) -> Step<()> {
         let (group, resource) = match &found {
             Some(found) => (found.group, found.plural),
             None => {
-                if !["*", "users", "groups"].contains(&word) {
+                // The mapper knows the kind `List` in every group.
+                if !["*", "users", "groups", "list", "lists"].contains(&word) {
                     let (kind, group) = word.split_once('.').unwrap_or((word, ""));
                     let group = if group.is_empty() { String::new() } else { format!(" in group '{group}'") };
                     session.warn(&format!("the server doesn't have a resource type '{kind}'{group}\n"));
@@ -131,6 +133,9 @@ fn print_list(session: &mut Session, args: &Args, place: &str) -> Step<()> {
         return Err(Failure::message(text).into());
     }
     let answer = review(session, AUTHORIZATION, "SelfSubjectRulesReview", Some(json!({"namespace": place})))?;
+    if answer["status"]["incomplete"] == true {
+        session.warn(&format!("the list may be incomplete: {}", text(answer, "/status/evaluationError")));
+    }
     let rules = [list(answer, "/status/resourceRules"), list(answer, "/status/nonResourceRules")].concat();
     let mut rows: Vec<Vec<String>> = Vec::new();
     if !args.bool("no-headers") {
@@ -158,8 +163,7 @@ pub(crate) fn whoami(session: &mut Session, args: &Args) -> Step<()> {
             rows.extend(extra.map(|(key, values)| vec![format!("Extra: {key}"), joined(values)]));
             Columns::default().lay_out(&rows)
         }
-        output @ ("json" | "yaml") => super::get::output::print(review, output, true),
-        other => return Err(Failure::not_simulated(format!("output format {other} is not simulated")).into()),
+        _ => Format::requested(session, args)?.unwrap_or(Format::Yaml).print(review, true)?,
     };
     session.print(&text);
     Ok(())

@@ -18,6 +18,13 @@ use super::replay::{Listed, Session, Step, attempt};
 /// Objects per page of a list – constant; Kubernetes: DefaultChunkSize, 500.
 pub(crate) const CHUNK: u64 = 500;
 
+pub(crate) const NO_RESOURCES: &str = "You must provide one or more resources by argument or filename.
+Example resource specifications include:
+   '-f rsrc.yaml'
+   '--filename=rsrc.json'
+   '<resource> <name>'
+   '<resource>'";
+
 /// What an argument such as `TYPE/NAME` or `TYPE NAME` refers to.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Target {
@@ -54,7 +61,7 @@ pub(crate) fn targets(words: &[String], discovered: &[Resource]) -> Result<Vec<T
     Ok(targets)
 }
 
-fn typed_name(word: &str, discovered: &[Resource]) -> Result<Target, Failure> {
+pub(crate) fn typed_name(word: &str, discovered: &[Resource]) -> Result<Target, Failure> {
     let mut parts = word.split('/');
     let kind = parts.next().unwrap_or("");
     let name = parts.next().unwrap_or("");
@@ -156,6 +163,9 @@ pub(crate) fn infos(session: &mut Session, args: &Args, words: &[String]) -> Ste
             }
         }
         return Ok((infos, failures));
+    }
+    if words.is_empty() && !selection.is_some() {
+        return Err(Failure::message(NO_RESOURCES).into());
     }
     // Without a name, `edit` and the commands about rollouts apply to all objects of a type.
     let takes_all = args.command == "kubectl edit" || args.command.starts_with("kubectl rollout");

@@ -45,7 +45,14 @@ pub(crate) fn dispatch(session: &mut Session) -> Step<()> {
     let Some(command) = COMMANDS.iter().find(|c| c.words == names) else {
         return without_action(session, &names, &words);
     };
-    let args = parse(&words, command.words, command.flags)?;
+    if verb == "diff" {
+        // Its exit code 1 means that there are differences.
+        session.error_code = 2;
+    }
+    let args = parse(&words, command.words, command.flags).map_err(|failure| match failure {
+        Failure::Flag(text, command) if verb == "diff" => Failure::Usage(text, command),
+        other => other,
+    })?;
     if args.bool("help") {
         return help::of_command(session, &args.command);
     }

@@ -4,9 +4,10 @@
 //! pkg/drain/cordon.go.
 
 use api::resources::Resource;
+use objects::selector::Selector;
 use serde_json::json;
 
-use super::builder::{Selection, list_objects};
+use super::builder::{Selection, Target, list_objects};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::info::Info;
@@ -24,10 +25,8 @@ pub(crate) fn uncordon(session: &mut Session, args: &Args) -> Step<()> {
 }
 
 fn cordon_or_uncordon(session: &mut Session, args: &Args, unschedulable: bool) -> Step<()> {
-    let dry_run = args.dry_run()?;
     let nodes = nodes(session, args)?;
-    let failures = cordon_nodes(session, &nodes, unschedulable, dry_run)?;
-    Ok(Failure::collect(failures)?)
+    cordon_nodes(session, &nodes, unschedulable, args.dry_run()?)
 }
 
 /// The nodes named or selected. If one is missing none is returned: the builder fails as a whole.
@@ -39,31 +38,31 @@ pub(crate) fn nodes(session: &mut Session, args: &Args) -> Step<Vec<Info>> {
     if !args.words.is_empty() && selection.is_some() {
         return Err(args.usage("error: cannot specify both a node name and a --selector option").into());
     }
+    args.dry_run()?;
+    if args.text("pod-selector").parse::<Selector>().is_err() {
+        return Err(Failure::message("--pod-selector=<pod_selector> must be a valid label selector").into());
+    }
     if selection.is_some() {
         let found = list_objects(session, &Resource::NODES, &selection)?;
         return Ok(builder::items(&Resource::NODES, &found).map(|node| Info::of(Resource::NODES, node, "")).collect());
     }
     let mut nodes = Vec::new();
-    let mut failures = Vec::new();
     for word in &args.words {
-        let name = word.strip_prefix("node/").or(word.strip_prefix("nodes/")).unwrap_or(word);
-        match attempt(session.get(&Resource::NODES, None, name))? {
-            Ok(node) => nodes.push(Info::of(Resource::NODES, node.clone(), "")),
-            Err(failure) => failures.push(failure),
+        let word = if word.contains('/') { word.clone() } else { format!("nodes/{word}") };
+        let Target { resource, name } = builder::typed_name(&word, &session.discovered)?;
+        let namespace = session.globals.namespace().to_owned();
+        let object = session.get_info(&resource, Some(&namespace), name.as_deref().unwrap_or(""))?;
+        if resource != Resource::NODES {
+            let got = format!("{}/{}, Resource={}", resource.group, resource.version, resource.plural);
+            return Err(Failure::message(format!("expected resource of type node, got {got:?}")).into());
         }
+        nodes.push(Info::of(resource, object.clone(), ""));
     }
-    Failure::collect(failures)?;
     Ok(nodes)
 }
 
-/// Cordons or uncordons nodes and prints the result. The failures it returns have been printed, too.
-pub(crate) fn cordon_nodes(
-    session: &mut Session,
-    nodes: &[Info],
-    unschedulable: bool,
-    dry_run: DryRun,
-) -> Step<Vec<Failure>> {
-    let mut failures = Vec::new();
+/// Cordons or uncordons nodes and prints the result. As upstream, a refused change does not fail the command.
+pub(crate) fn cordon_nodes(session: &mut Session, nodes: &[Info], unschedulable: bool, dry_run: DryRun) -> Step<()> {
     let done = if unschedulable { "cordoned" } else { "uncordoned" };
     for node in nodes {
         let is = node.object.pointer("/spec/unschedulable").and_then(|v| v.as_bool()).unwrap_or(false);
@@ -81,11 +80,10 @@ pub(crate) fn cordon_nodes(
             if let Err(failure) = attempt(session.call(call))? {
                 let verb = if unschedulable { "cordon" } else { "uncordon" };
                 session.error_line(&format!("error: unable to {verb} node \"{}\": {}", node.name, failure.text()));
-                failures.push(Failure::Silent);
                 continue;
             }
         }
         session.print_line(&format!("{} {done}{}", node.full_name(), dry_run.suffix()));
     }
-    Ok(failures)
+    Ok(())
 }

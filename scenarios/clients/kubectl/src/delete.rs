@@ -7,7 +7,7 @@
 use api::json::{self, namespace, text};
 use serde_json::Value;
 
-use super::builder::{Selection, Target, checked_targets, list_objects};
+use super::builder::{NO_RESOURCES, Selection, Target, checked_targets, list_objects};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::info::Info;
@@ -163,9 +163,13 @@ pub(crate) fn delete_and_print(session: &mut Session, info: &Info, quiet: bool) 
 
 /// Deletes an object without printing it.
 pub(crate) fn delete_quietly(session: &mut Session, args: &Args, info: &Info) -> Step<()> {
-    let body = body(&options_of_replacement(args));
-    session.call(ApiCall { body: Some(body), ..info.call(ApiVerb::Delete) })?;
+    session.call(ApiCall { body: Some(body_of_flags(args)), ..info.call(ApiVerb::Delete) })?;
     Ok(())
+}
+
+/// The DeleteOptions that the flags of `apply` and `replace` ask for.
+pub(crate) fn body_of_flags(args: &Args) -> Value {
+    body(&options_of_replacement(args))
 }
 
 fn options_of_replacement(args: &Args) -> Options {
@@ -196,15 +200,7 @@ fn targets(session: &mut Session, args: &Args, selection: &Selection) -> Step<(V
         return Ok((read.infos, read.failures));
     }
     if args.words.is_empty() {
-        let text = [
-            "You must provide one or more resources by argument or filename.",
-            "Example resource specifications include:",
-            "   '-f rsrc.yaml'",
-            "   '--filename=rsrc.json'",
-            "   '<resource> <name>'",
-            "   '<resource>'",
-        ];
-        return Err(Failure::message(text.join("\n")).into());
+        return Err(Failure::message(NO_RESOURCES).into());
     }
     let mut infos = Vec::new();
     let mut failures = Vec::new();

@@ -2,7 +2,6 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/diff/diff.go; the output of `diff -u -N` on
 //! two folders.
-//! Left out, with an error: --server-side, --prune.
 //! Left out, in the limits as "`KUBECTL_EXTERNAL_DIFF`": other programs than diff.
 
 use api::{duration, yaml_out};
@@ -11,10 +10,11 @@ use serde_json::{Map, Value};
 use similar::TextDiff;
 
 use super::applied::without_last_applied;
-use super::apply::patch_live;
+use super::apply::{patch_live, server_side_call, warn_if_deleting, write_call};
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::info::Info;
+use super::prune::Pruner;
 use super::replay::{Session, Step, attempt};
 use super::writing::unversioned;
 use super::{ApiCall, ApiVerb, manifest};
@@ -27,30 +27,58 @@ pub(crate) const FLAGS: &[Flag] = &[
     ("prune", ' ', Takes::Bool),
     ("prune-allowlist", ' ', Takes::Array),
     ("show-managed-fields", ' ', Takes::Bool),
+    ("show-secrets", ' ', Takes::Bool),
     ("concurrency", ' ', Takes::Int(64)),
 ];
 
+/// Tries of a request that conflicts – constant; Kubernetes: maxRetries, 4.
+const MAX_TRIES: usize = 4;
+
+/// A file's name, and its text for the live object and for the result of applying the manifest.
+type Versions = (String, String, String);
+
 pub(crate) fn diff(session: &mut Session, args: &Args) -> Step<()> {
-    for flag in ["server-side", "prune"] {
-        if args.bool(flag) {
-            return Err(Failure::not_simulated(format!("diff --{flag} is not simulated; leave it out")).into());
-        }
-    }
-    if args.bool("force-conflicts") {
-        return Err(Failure::message("--force-conflicts only works with --server-side").into());
+    if !args.words.is_empty() {
+        return Err(args.usage(format!("Unexpected args: [{}]", args.words.join(" "))).into());
     }
     if !manifest::are_given(args) {
         return Err(Failure::message("must specify one of -f and -k").into());
     }
-    if !args.words.is_empty() {
-        return Err(args.usage(format!("Unexpected args: [{}]", args.words.join(" "))).into());
+    if args.bool("force-conflicts") && !args.bool("server-side") {
+        return Err(Failure::message("--force-conflicts only works with --server-side").into());
     }
+    let mut pruner = Pruner::requested(session, args)?;
     let found = manifest::read(session, args)?;
-    Failure::collect(found.failures)?;
+
     let mut files = Vec::new();
+    let mut failure = found.failures.into_iter().next();
     for info in &found.infos {
-        files.push(versions(session, args, info)?);
+        match attempt(versions(session, args, info, &mut pruner))? {
+            Ok(versions) => files.push(versions),
+            Err(refusal) => {
+                failure = Some(refusal);
+                break;
+            }
+        }
     }
+    if let Some(pruner) = pruner {
+        // Upstream neither masks a pruned object nor removes its managers.
+        let pruned = pruner.visit(session, args, &mut |_, info| {
+            files.push((file_name(&info), yaml_out::yaml(&info.object), String::new()));
+            Ok(())
+        });
+        if let Err(why) = attempt(pruned)? {
+            let text = format!("pruning failed and could not be evaluated err: {}", why.text());
+            session.log_warning("diff.go:760", &text);
+        }
+    }
+    match failure {
+        Some(failure) => Err(failure.into()),
+        None => print_differences(session, files),
+    }
+}
+
+fn print_differences(session: &mut Session, mut files: Vec<Versions>) -> Step<()> {
     // diff compares the files of two folders in the order of their names.
     files.shared_sort_by(|a, b| a.0.cmp(&b.0));
     let folders = folders(session.process().started);
@@ -71,33 +99,52 @@ pub(crate) fn diff(session: &mut Session, args: &Args) -> Step<()> {
     if differs { Err(Failure::Silent.into()) } else { Ok(()) }
 }
 
-/// The file name of an object, the live object and the result of applying the manifest.
-fn versions(session: &mut Session, args: &Args, info: &Info) -> Step<(String, String, String)> {
-    let live = match attempt(session.get_info(&info.resource, info.namespace.as_deref(), &info.name))? {
-        Ok(live) => Some(live.clone()),
-        Err(failure) if failure.is_not_found() => None,
-        Err(failure) => return Err(failure.into()),
-    };
-    let merged = match &live {
-        Some(live) => {
-            let wanted = without_last_applied(&info.object);
-            patch_live(session, args, info, live.clone(), &wanted, DryRun::Server)?.0
+fn versions(session: &mut Session, args: &Args, info: &Info, pruner: &mut Option<Pruner>) -> Step<Versions> {
+    let mut tries = 0;
+    loop {
+        tries += 1;
+        let mut live = match attempt(session.get_info(&info.resource, info.namespace.as_deref(), &info.name))? {
+            Ok(live) => live.clone(),
+            Err(failure) if failure.is_not_found() => Value::Null,
+            Err(failure) => return Err(failure.into()),
+        };
+        if tries == MAX_TRIES {
+            let what = format!("{}/{}, Kind={}", info.resource.group, info.resource.version, info.resource.kind);
+            let text = format!("Object ({what}: {}) keeps changing, diffing without lock", info.name);
+            session.log_warning("diff.go:723", &text);
         }
-        None => {
-            let call = info.resource.call(ApiVerb::Create, info.namespace.as_deref());
-            let body = Some(unversioned(info.object.clone()));
-            session.call(ApiCall { body, dry_run: true, ..call })?.clone()
+        if let Some(pruner) = pruner {
+            pruner.keep(if live.is_null() { &info.object } else { &live });
         }
-    };
-    let mut live = live.unwrap_or_default();
-    let mut merged = merged;
-    if info.resource.kind == "Secret" {
-        mask(&mut live, &mut merged);
+
+        let merged = attempt(merge(session, args, info, &live))?;
+        if tries < MAX_TRIES && merged.as_ref().is_err_and(Failure::is_conflict) {
+            continue;
+        }
+        warn_if_deleting(session, info, &live);
+        let mut merged = merged?;
+        if info.resource.kind == "Secret" && !args.bool("show-secrets") {
+            mask(&mut live, &mut merged);
+        }
+        return Ok((file_name(info), file(live, args), file(merged, args)));
     }
-    let group = if info.resource.group.is_empty() { String::new() } else { format!("{}.", info.resource.group) };
-    let namespace = info.namespace.as_deref().unwrap_or("");
-    let name = format!("{group}{}.{}.{namespace}.{}", info.resource.version, info.resource.kind, info.name);
-    Ok((name, file(live, args), file(merged, args)))
+}
+
+/// The result of applying the manifest in a dry run. `live` is null for a new object.
+fn merge(session: &mut Session, args: &Args, info: &Info, live: &Value) -> Step<Value> {
+    if args.bool("server-side") {
+        return session.call(server_side_call(args, info, DryRun::Server)).cloned();
+    }
+    if live.is_null() {
+        let call = write_call(args, info.resource.call(ApiVerb::Create, info.namespace.as_deref()), DryRun::Server);
+        return session.call(ApiCall { body: Some(unversioned(info.object.clone())), ..call }).cloned();
+    }
+    Ok(patch_live(session, args, info, live.clone(), &without_last_applied(&info.object), DryRun::Server)?.0)
+}
+
+fn file_name(info: &Info) -> String {
+    let version = info.resource.api_version().replace('/', ".");
+    format!("{version}.{}.{}.{}", info.resource.kind, info.namespace.as_deref().unwrap_or(""), info.name)
 }
 
 fn file(mut object: Value, args: &Args) -> String {

@@ -279,7 +279,8 @@ pub fn execute_with(replay: ::replay::Replay<'_, Kubectl>, files: &dyn Files, or
             }
             let exit_code = match failure {
                 errors::Failure::Exit(code) | errors::Failure::Ended(code) => code,
-                _ => 1,
+                errors::Failure::Silent => 1,
+                _ => session.error_code,
             };
             errors = failure.into_errors();
             Progress::Done { exit_code }

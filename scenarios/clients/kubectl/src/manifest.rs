@@ -5,10 +5,11 @@
 //! Left out, not visible in a run: schema validation on the client (kubectl leaves it to a server that validates
 //! fields).
 
-use api::json::text;
+use api::json::{pairs, text};
 use api::resources::Resource;
-use api::yaml;
-use serde_json::Value;
+use api::{yaml, yaml_out};
+use objects::selector::Selector;
+use serde_json::{Value, json};
 
 use super::errors::Failure;
 use super::flags::Args;
@@ -22,11 +23,41 @@ pub(crate) struct Manifests {
     pub infos: Vec<Info>,
     /// Errors in the other documents.
     pub failures: Vec<Failure>,
+    decoding: Decoding,
+}
+
+/// How a verb's builder reads a document.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+enum Decoding {
+    Validated,
+    #[default]
+    Unvalidated,
+    /// Into a built-in type, without the server's types and so without a default namespace.
+    Local,
 }
 
 /// Reads all files of `--filename`, or builds the folder of `--kustomize`.
 pub(crate) fn read(session: &mut Session, args: &Args) -> Step<Manifests> {
-    let mut found = Manifests::default();
+    let verb = args.command.trim_start_matches("kubectl ");
+    let decoding = match verb {
+        "apply" | "create" | "replace" if !matches!(args.text("validate"), "ignore" | "false") => Decoding::Validated,
+        "auth reconcile" => Decoding::Local,
+        _ => Decoding::Unvalidated,
+    };
+    let mut found = read_all(session, args, decoding)?;
+    if let ("apply" | "create" | "delete" | "diff", Some(text)) = (verb, args.given("selector")) {
+        let invalid = |why| Failure::message(format!("the provided selector {text:?} is not valid: {why}"));
+        let selector = text.parse::<Selector>().map_err(invalid)?;
+        found.infos.retain(|info| {
+            let labels = pairs(&info.object, "/metadata/labels");
+            selector.matches(&labels.into_iter().map(|(key, value)| (key.into(), value.into())).collect())
+        });
+    }
+    Ok(found)
+}
+
+fn read_all(session: &mut Session, args: &Args, decoding: Decoding) -> Step<Manifests> {
+    let mut found = Manifests { decoding, ..Manifests::default() };
     let recursive = args.bool("recursive");
     if let Some(folder) = args.given("kustomize") {
         if args.has("filename") {
@@ -89,9 +120,11 @@ fn read_one(session: &Session, source: &str, content: &str, found: &mut Manifest
 }
 
 fn read_document(session: &Session, source: &str, document: Value, found: &mut Manifests) -> Result<(), Failure> {
-    validate(source, &document)?;
+    if found.decoding == Decoding::Validated || !document.is_object() {
+        validate(source, &document)?;
+    }
     for object in flattened(session, document) {
-        match info(session, source, object) {
+        match info(session, source, object, found.decoding) {
             Ok(info) => found.infos.push(info),
             Err(failure) => found.failures.push(failure),
         }
@@ -138,9 +171,25 @@ fn validate(source: &str, document: &Value) -> Result<(), Failure> {
     )))
 }
 
-fn info(session: &Session, source: &str, mut object: Value) -> Result<Info, Failure> {
+fn info(session: &Session, source: &str, mut object: Value, decoding: Decoding) -> Result<Info, Failure> {
     let api_version = text(&object, "/apiVersion");
     let kind = text(&object, "/kind");
+    let undecodable = |why: String| Failure::message(format!("unable to decode \"{source}\": {why}"));
+    let is_local = decoding == Decoding::Local;
+    if kind.is_empty() || is_local && api_version.is_empty() {
+        let field = if kind.is_empty() { "Kind" } else { "apiVersion" };
+        return Err(undecodable(format!("Object '{field}' is missing in '{}'", yaml_out::compact(&object))));
+    }
+    if is_local && Resource::of_manifest(api_version, kind).is_none_or(|resource| resource.kind != kind) {
+        let scheme = "pkg/scheme/scheme.go:28";
+        let why = format!("no kind {kind:?} is registered for version {api_version:?} in scheme {scheme:?}");
+        return Err(undecodable(why));
+    }
+    if api_version.is_empty() && Resource::of_manifest("v1", kind).is_some() {
+        // Upstream finds the kind in the core group, and then asks for a path without a version.
+        let message = "the server could not find the requested resource";
+        return Err(Failure::Status(json!({"reason": "NotFound", "message": message})));
+    }
     let Some(resource) = Resource::of_manifest_among(api_version, kind, &session.discovered) else {
         let message = format!(
             "resource mapping not found for name: \"{}\" namespace: \"{}\" from \"{source}\": no matches for kind \
@@ -150,9 +199,10 @@ fn info(session: &Session, source: &str, mut object: Value) -> Result<Info, Fail
         );
         return Err(Failure::UnknownKind { api_version: api_version.to_owned(), kind: kind.to_owned(), message });
     };
-    check_metadata(&object).map_err(|why| Failure::message(format!("unable to decode \"{source}\": {why}")))?;
-    if resource.namespaced {
-        let given = text(&object, "/metadata/namespace").to_string();
+    check_metadata(&object).map_err(undecodable)?;
+    let given = text(&object, "/metadata/namespace").to_string();
+    let has_namespace = if is_local { !given.is_empty() } else { resource.namespaced };
+    if has_namespace {
         let wanted = session.globals.namespace();
         if given.is_empty() {
             if !object["metadata"].is_object() {
@@ -165,6 +215,8 @@ fn info(session: &Session, source: &str, mut object: Value) -> Result<Info, Fail
                  must pass '--namespace={given}' to perform this operation."
             )));
         }
+    } else if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
+        metadata.remove("namespace");
     }
     Ok(Info::of(resource, object, source))
 }

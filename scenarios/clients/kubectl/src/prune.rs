@@ -3,15 +3,18 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/apply/prune.go, pkg/util/prune/prune.go.
 //! Left out, with an error: ApplySets.
 
-use api::json::{name, namespace, pairs, text};
+use std::collections::BTreeSet;
+
+use api::json::{namespace, pairs, text};
 use api::resources::Resource;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::applied::LAST_APPLIED;
 use super::errors::Failure;
 use super::flags::{Args, DryRun};
-use super::replay::{Session, Step};
-use super::{ApiCall, ApiVerb, builder};
+use super::info::Info;
+use super::replay::{Session, Step, attempt};
+use super::{ApiCall, ApiVerb, builder, delete, writing};
 
 /// Kinds pruned without --prune-allowlist, namespaced ones first.
 const DEFAULT: &[(&str, &str)] = &[
@@ -33,89 +36,99 @@ const DEFAULT: &[(&str, &str)] = &[
     ("v1", "PersistentVolume"),
 ];
 
-/// Checks the flags required with --prune.
-pub(crate) fn check(args: &Args) -> Result<(), Failure> {
-    match args.bool("prune") && !args.bool("all") && args.given("selector").is_none() {
-        true => Err(Failure::message(
-            "all resources selected for prune without explicitly passing --all. To prune all resources, pass the \
-             --all flag. If you did not mean to prune all resources, specify a label selector",
-        )),
-        false => Ok(()),
-    }
+const DEPRECATED: &str = "Deprecated: kubectl apply will no longer prune non-namespaced resources by default when used \
+    with the --namespace flag in a future release. To preserve the current behaviour, list the resources you want to \
+    target explicitly in the --prune-allowlist flag.";
+
+/// Finds the objects that the manifests no longer have.
+#[derive(Default)]
+pub(crate) struct Pruner {
+    allowed: Vec<Resource>,
+    pub namespaces: BTreeSet<String>,
+    uids: BTreeSet<String>,
 }
 
-/// Deletes the objects that are not in `applied`.
-pub(crate) fn prune(session: &mut Session, args: &Args, applied: &[Value], dry_run: DryRun) -> Step<()> {
-    let kinds = kinds(args)?;
-    let mut places: Vec<&str> = applied.iter().map(namespace).filter(|place| !place.is_empty()).collect();
-    places.sort_unstable();
-    places.dedup();
-    let kept: Vec<&str> = applied.iter().map(|object| text(object, "/metadata/uid")).collect();
-    for place in places {
-        for resource in kinds.iter().filter(|resource| resource.namespaced) {
-            prune_kind(session, args, resource, Some(place), &kept, dry_run)?;
+impl Pruner {
+    /// `None` without --prune.
+    pub fn requested(session: &Session, args: &Args) -> Result<Option<Pruner>, Failure> {
+        if !args.bool("prune") {
+            return Ok(None);
         }
-    }
-    for resource in kinds.iter().filter(|resource| !resource.namespaced) {
-        // Without --namespace, cluster-scoped objects are pruned as well.
-        if session.globals.namespace.is_none() {
-            prune_kind(session, args, resource, None, &kept, dry_run)?;
-        }
-    }
-    Ok(())
-}
-
-fn kinds(args: &Args) -> Result<Vec<Resource>, Failure> {
-    let listed = args.list("prune-allowlist");
-    let of = |version: &str, kind: &str| Resource::of_manifest(version, kind);
-    if listed.is_empty() {
-        return Ok(DEFAULT.iter().filter_map(|(version, kind)| of(version, kind)).collect());
-    }
-    let kinds = listed.iter().map(|spec| {
-        let parts: Vec<&str> = spec.split('/').collect();
-        let [group, version, kind] = parts.as_slice() else {
-            return Err(Failure::message(format!(
-                "invalid GroupVersionKind format: {spec}, please follow <group/version/kind>"
-            )));
-        };
-        let api_version = if *group == "core" { version.to_string() } else { format!("{group}/{version}") };
-        of(&api_version, kind)
-            .ok_or_else(|| Failure::message(format!("no matches for kind \"{kind}\" in version \"{api_version}\"")))
-    });
-    kinds.collect()
-}
-
-fn prune_kind(
-    session: &mut Session,
-    args: &Args,
-    resource: &Resource,
-    place: Option<&str>,
-    kept: &[&str],
-    dry_run: DryRun,
-) -> Step<()> {
-    let call = ApiCall { label_selector: args.given("selector"), ..resource.call(ApiVerb::List, place) };
-    let found = session.list(call)?;
-    let was_applied =
-        |object: &Value| pairs(object, "/metadata/annotations").iter().any(|(key, _)| *key == LAST_APPLIED);
-    let gone: Vec<Value> = builder::items(resource, &found)
-        .filter(|object| was_applied(object) && !kept.contains(&text(object, "/metadata/uid")))
-        .collect();
-    for object in &gone {
-        if !dry_run.is_local() {
-            let call = ApiCall {
-                name: Some(name(object).into()),
-                body: Some(json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background"})),
-                dry_run: dry_run == DryRun::Server,
-                ..resource.call(ApiVerb::Delete, place)
+        let mut pruner = Pruner::default();
+        for spec in args.list("prune-allowlist") {
+            let [group, version, kind] = spec.split('/').collect::<Vec<_>>()[..] else {
+                let text = format!("invalid GroupVersionKind format: {spec}, please follow <group/version/kind>");
+                return Err(Failure::message(text));
             };
-            session.call(call)?;
+            let version = if matches!(group, "core" | "") { version.to_owned() } else { format!("{group}/{version}") };
+            let unknown = || Failure::message(format!("no matches for kind \"{kind}\" in version \"{version}\""));
+            pruner.allowed.push(Resource::of_manifest_among(&version, kind, &session.discovered).ok_or_else(unknown)?);
         }
-        if args.text("output").is_empty() {
-            let full_name = format!("{}/{}", resource.kind_group(), name(object));
-            session.print_line(&format!("{full_name} pruned{}", dry_run.suffix()));
+        Ok(Some(pruner))
+    }
+
+    /// Spares this object, and searches its namespace.
+    pub fn keep(&mut self, object: &Value) {
+        self.uids.insert(text(object, "/metadata/uid").to_owned());
+        if !namespace(object).is_empty() {
+            self.namespaces.insert(namespace(object).to_owned());
         }
     }
-    Ok(())
+
+    /// Calls `prune` with each object that was once applied and is not kept.
+    pub fn visit(
+        &self,
+        session: &mut Session,
+        args: &Args,
+        prune: &mut dyn FnMut(&mut Session, Info) -> Step<()>,
+    ) -> Step<()> {
+        let mut kinds = self.allowed.clone();
+        if kinds.is_empty() {
+            session.log_warning("prune.go:71", DEPRECATED);
+            kinds.extend(DEFAULT.iter().filter_map(|(version, kind)| Resource::of_manifest(version, kind)));
+        }
+        for place in self.namespaces.iter().map(|place| Some(place.as_str())).chain([None]) {
+            for kind in kinds.iter().filter(|kind| kind.namespaced == place.is_some()) {
+                if let Err(failure) = attempt(self.visit_kind(session, args, kind, place, prune))? {
+                    let scope = if kind.namespaced { "namespaced" } else { "nonNamespaced" };
+                    let what = format!("{}/{}, Kind={}", kind.group, kind.version, kind.kind);
+                    return Err(failure.wrap(&format!("error pruning {scope} object {what}")).into());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn visit_kind(
+        &self,
+        session: &mut Session,
+        args: &Args,
+        kind: &Resource,
+        place: Option<&str>,
+        prune: &mut dyn FnMut(&mut Session, Info) -> Step<()>,
+    ) -> Step<()> {
+        let found =
+            session.list(ApiCall { label_selector: args.given("selector"), ..kind.call(ApiVerb::List, place) })?;
+        for object in builder::items(kind, &found) {
+            let was_applied = pairs(&object, "/metadata/annotations").iter().any(|(key, _)| *key == LAST_APPLIED);
+            if was_applied && !self.uids.contains(text(&object, "/metadata/uid")) {
+                prune(session, Info::of(*kind, object, ""))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Deletes an object and reports it as pruned.
+pub(crate) fn delete(session: &mut Session, args: &Args, info: &Info, dry_run: DryRun) -> Step<()> {
+    if !dry_run.is_local() {
+        let mut body = delete::body_of_flags(args);
+        if args.int("grace-period") == Some(0) {
+            body["gracePeriodSeconds"] = 0.into();
+        }
+        session.call(ApiCall { body: Some(body), dry_run: dry_run == DryRun::Server, ..info.call(ApiVerb::Delete) })?;
+    }
+    writing::print_result(session, args, &info.resource, &info.object, "pruned", dry_run)
 }
 
 #[cfg(test)]
@@ -138,6 +151,12 @@ mod tests {
         let printed = server.kubectl_with(line, Some(&manifest(&["a"])));
         assert_eq!(printed.stdout, "configmap/a unchanged\nconfigmap/b pruned\n");
         assert!(server.objects.contains_key("configmaps/default/made-by-hand"));
+        server.kubectl_with("apply -f -", Some(&manifest(&["b"])));
+        let selected = server.kubectl_with("apply -f - -l app=other", Some(&manifest(&["c"])));
+        assert_eq!(selected.stderr, "error: no objects passed to apply\n");
+        let diff = server.kubectl_with("diff -f - --prune -l app=shop", Some(&manifest(&["a"])));
+        assert!(diff.stdout.contains("\n-  name: b\n") && diff.exit_code == 1, "{diff:?}");
+        assert_eq!(server.kubectl("diff -f missing.yaml").exit_code, 2);
         let all = server.kubectl_with("apply -f - --prune", Some(&manifest(&["a"])));
         assert!(all.stderr.starts_with("error: all resources selected for prune without explicitly passing --all"));
     }

@@ -35,13 +35,13 @@ pub(crate) struct RequestLog<'a> {
     level: i64,
     /// [ns since the Unix epoch]
     sent: i64,
-    pid: u64,
+    seed: u64,
 }
 
 impl<'a> RequestLog<'a> {
     /// `None` if the level shows no requests.
     pub fn new(call: &'a ApiCall, level: i64, sent: i64, seed: u64) -> Option<Self> {
-        (level >= URLS).then_some(RequestLog { call, level, sent, pid: 1_000 + seed % 30_000 })
+        (level >= URLS).then_some(RequestLog { call, level, sent, seed })
     }
 
     pub fn request(&self) -> String {
@@ -116,11 +116,17 @@ impl<'a> RequestLog<'a> {
     }
 
     fn line(&self, at: i64, source: &str, message: &str, fields: &str) -> String {
-        let time = rfc3339(at);
-        let day = time[5..10].replace('-', "");
-        let micros = at.rem_euclid(1_000_000_000) / 1_000;
-        format!("I{day} {}.{micros:06} {:>7} {source}] \"{message}\"{fields}\n", &time[11..19], self.pid)
+        format!("{} \"{message}\"{fields}\n", header('I', at, self.seed, source))
     }
+}
+
+/// What klog puts before a message. `at`: [ns since the Unix epoch]
+pub(crate) fn header(severity: char, at: i64, seed: u64, source: &str) -> String {
+    let time = rfc3339(at);
+    let day = time[5..10].replace('-', "");
+    let micros = at.rem_euclid(1_000_000_000) / 1_000;
+    let pid = 1_000 + seed % 30_000;
+    format!("{severity}{day} {}.{micros:06} {pid:>7} {source}]", &time[11..19])
 }
 
 /// The path of a request, with its query.

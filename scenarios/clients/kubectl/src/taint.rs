@@ -4,6 +4,7 @@
 
 use api::json::{list, text};
 use api::resources::Resource;
+use objects::labels;
 use serde_json::{Value, json};
 
 use super::builder::infos;
@@ -31,30 +32,65 @@ struct Change {
 }
 
 pub(crate) fn taint(session: &mut Session, args: &Args) -> Step<()> {
+    let dry_run = args.dry_run()?;
     let at = args.words.iter().position(|word| is_change(word)).unwrap_or(args.words.len());
     let (resources, specs) = args.words.split_at(at);
-    let changes = specs.iter().map(|spec| parse(spec)).collect::<Result<Vec<_>, _>>();
-    let changes = changes.map_err(|why| args.usage(why))?;
-    let Some(kind) = resources.first() else {
-        return Err(Failure::message(
-            "one or more resources must be specified as <resource> <name> or <resource>/<name>",
-        )
-        .into());
-    };
-    if Resource::find(kind.split('/').next().unwrap_or(kind)).map_err(Failure::from)? != Resource::NODES {
-        return Err(Failure::message(format!("invalid resource type {kind}, only node(s) is supported")).into());
+    if let Some(late) = specs.iter().find(|word| !is_change(word)) {
+        return Err(Failure::message(format!("all resources must be specified before taint changes: {late}")).into());
     }
-    if changes.is_empty() {
+    let Some((kind, names)) = resources.split_first() else {
+        return Err(Failure::message("one or more resources must be specified as <resource> <name>").into());
+    };
+    if specs.is_empty() {
         return Err(Failure::message("at least one taint update is required").into());
     }
-    let dry_run = args.dry_run()?;
-    let (nodes, mut failures) = infos(session, args, resources)?;
+    let mut changes: Vec<Change> = Vec::new();
+    for spec in specs {
+        let new = parse(spec).map_err(|why| args.usage(why))?;
+        if !new.remove && changes.iter().any(|old| !old.remove && old.key == new.key && old.effect == new.effect) {
+            let taint = format!("{{{} {} {} <nil>}}", new.key, new.value, new.effect);
+            return Err(args.usage(format!("duplicated taints with the same key and effect: {taint}")).into());
+        }
+        changes.push(new);
+    }
+    validate(session, &kind.to_lowercase(), &changes)?;
+
+    let names = match (args.bool("all"), args.given("selector").is_some()) {
+        (true, true) => Err("setting 'all' parameter with a non empty selector is prohibited"),
+        (false, false) if names.is_empty() => {
+            Err("at least one resource name must be specified since 'all' parameter is not set")
+        }
+        (false, false) => Ok(names),
+        _ => Ok(&names[..0]),
+    };
+    let words = [&["nodes".to_owned()], names.map_err(Failure::message)?].concat();
+    let (nodes, mut failures) = infos(session, args, &words)?;
     for node in &nodes {
         if let Err(failure) = attempt(change_one(session, args, node, &changes, dry_run))? {
             failures.push(failure);
         }
     }
     Ok(Failure::collect(failures)?)
+}
+
+fn validate(session: &Session, kind: &str, changes: &[Change]) -> Result<(), Failure> {
+    let found = Resource::find_among(kind.split('.').next().unwrap_or(kind), &session.discovered);
+    if found.map_err(|unknown| Failure::Plain(unknown.to_string()))? != Resource::NODES {
+        return Err(Failure::message(format!("invalid resource type {kind}, only node types are supported")));
+    }
+    let mut both = Vec::new();
+    for set in changes.iter().filter(|change| !change.remove) {
+        for gone in changes.iter().filter(|change| change.remove && change.key == set.key) {
+            if gone.effect.is_empty() || gone.effect == set.effect {
+                both.push(format!("{}={}", gone.key, gone.effect));
+            }
+        }
+    }
+    if both.is_empty() {
+        return Ok(());
+    }
+    let text = "can not both modify and remove the following taint(s) in the same command";
+    Err(Failure::message(format!("{text}: {}", both.join(", "))))
 }
 
 fn is_change(word: &str) -> bool {
@@ -66,37 +102,25 @@ fn parse(spec: &str) -> Result<Change, String> {
         Some(rest) => (rest, true),
         None => (spec, false),
     };
-    let (pair, effect) = match rest.split_once(':') {
-        Some((pair, effect)) => (pair, effect),
-        None if remove => (rest, ""),
-        None => (rest, ""),
+    let invalid = format!("invalid taint spec: {rest}");
+    let (key, value, effect) = match rest.split(':').collect::<Vec<_>>()[..] {
+        [key] => (key, "", ""),
+        [_, effect] if !EFFECTS.contains(&effect) => {
+            return Err(format!("invalid taint effect: {effect}, unsupported taint effect"));
+        }
+        [pair, effect] if pair.matches('=').count() < 2 => {
+            let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
+            (key, value, effect)
+        }
+        _ => return Err(invalid),
     };
-    if effect.contains(':') {
-        return Err(format!("invalid taint spec: {spec}"));
-    }
-    let (key, value) = match effect {
-        "" if !remove => (pair, ""),
-        _ => pair.split_once('=').unwrap_or((pair, "")),
-    };
-    let name = key.rsplit('/').next().unwrap_or(key);
-    let fits = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    let edges =
-        name.starts_with(|c: char| c.is_ascii_alphanumeric()) && name.ends_with(|c: char| c.is_ascii_alphanumeric());
-    if !name.chars().all(fits) || !edges {
-        return Err(format!(
-            "invalid taint spec: {spec}, name part must consist of alphanumeric characters, '-', '_' or '.', and \
-             must start and end with an alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex \
-             used for validation is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')"
-        ));
-    }
-    if let Some(why) = super::label::invalid_value(value) {
-        return Err(format!("invalid taint spec: {spec}, {why}"));
-    }
-    if !effect.is_empty() && !EFFECTS.contains(&effect) {
-        return Err(format!("invalid taint effect: {effect}, unsupported taint effect"));
+    for errors in [labels::value_errors(value), labels::key_errors(key)] {
+        if !errors.is_empty() {
+            return Err(format!("{invalid}, {}", errors.join("; ")));
+        }
     }
     if effect.is_empty() && !remove {
-        return Err(format!("invalid taint spec: {spec}"));
+        return Err(invalid);
     }
     Ok(Change { key: key.into(), value: value.into(), effect: effect.into(), remove })
 }
@@ -120,7 +144,8 @@ fn change_one(session: &mut Session, args: &Args, node: &Info, changes: &[Change
         };
         result = session.call(call)?.clone();
     }
-    writing::print_result(session, args, &node.resource, &result, outcome, dry_run)
+    // Upstream's printer loses the note about a dry run.
+    writing::print_result(session, args, &node.resource, &result, outcome, DryRun::No)
 }
 
 /// The new taints, and `tainted`, `untainted` or `modified`.
@@ -139,7 +164,7 @@ fn changed(
     if !overwrite && !known.is_empty() {
         return Err(Failure::message(format!(
             "node {node} already has {} taint(s) with same effect(s) and --overwrite is false",
-            known.join(", ")
+            known.join(",")
         )));
     }
     let mut failures = Vec::new();
@@ -163,6 +188,7 @@ fn changed(
     }
     Failure::collect(failures)?;
     let outcome = match (sets.is_empty(), sets.len() == changes.len()) {
+        _ if overwrite => "modified",
         (true, _) => "untainted",
         (false, true) => "tainted",
         (false, false) => "modified",

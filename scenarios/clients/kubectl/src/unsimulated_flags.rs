@@ -10,7 +10,6 @@ const REFUSED: &[(&str, &str)] = &[
     ("apply set-last-applied", "create-annotation dry-run"),
     ("auth whoami", "allow-missing-template-keys show-managed-fields template"),
     ("create", "windows-line-endings"),
-    ("diff", "show-secrets"),
     ("events", "allow-missing-template-keys"),
     ("exec", "filename f"),
     ("expose", "override-type"),

@@ -2,7 +2,9 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/wait/{wait,condition,json,delete,create}.go.
 
-use api::json::{list, text};
+use std::cell::Cell;
+
+use api::json::{integer, list, scalar, text};
 use api::jsonpath::Template;
 use serde_json::Value;
 
@@ -152,7 +154,7 @@ fn check_once(session: &mut Session, info: &Info, goal: &Goal) -> Step<()> {
     let is_deletion = matches!(goal, Goal::Delete);
     let holds = match attempt(session.get(&info.resource, info.namespace.as_deref(), &info.name))? {
         Ok(object) if is_deletion => text(object, "/metadata/uid") != text(&info.object, "/metadata/uid"),
-        Ok(object) => is_met(object, goal),
+        Ok(object) => is_met(object, goal)?,
         Err(failure) if is_deletion && failure.is_not_found() => true,
         Err(failure) => return Err(failure.into()),
     };
@@ -163,26 +165,36 @@ fn check_once(session: &mut Session, info: &Info, goal: &Goal) -> Step<()> {
 }
 
 fn wait_for_goal(session: &mut Session, info: &Info, goal: &Goal, deadline: i64) -> Step<()> {
-    watch_until(session, info, deadline, || {
-        move |kind: &str, object: &Value| matches!(kind, "ADDED" | "MODIFIED") && is_met(object, goal)
-    })
+    let failure = Cell::new(None);
+    let ends = |kind: &str, object: &Value| {
+        let met = if matches!(kind, "ADDED" | "MODIFIED") { is_met(object, goal) } else { Ok(false) };
+        failure.set(met.clone().err());
+        met != Ok(false)
+    };
+    watch_until(session, info, deadline, || ends)?;
+    failure.take().map_or(Ok(()), |failure| Err(failure.into()))
 }
 
-fn is_met(object: &Value, goal: &Goal) -> bool {
+fn is_met(object: &Value, goal: &Goal) -> Result<bool, Failure> {
     match goal {
-        Goal::Create | Goal::Delete => false,
+        Goal::Create | Goal::Delete => Ok(false),
         Goal::Condition { kind, status } => {
-            // A condition for an older generation does not count.
-            let generation = api::json::integer(object, "/metadata/generation").unwrap_or(0);
-            let stale = api::json::integer(object, "/status/observedGeneration").is_some_and(|seen| seen < generation);
             let found = list(object, "/status/conditions").iter().find(|c| text(c, "/type").eq_ignore_ascii_case(kind));
-            !stale && found.is_some_and(|c| text(c, "/status").eq_ignore_ascii_case(status))
+            let Some(found) = found else { return Ok(false) };
+            // A condition for an older generation does not count.
+            let generation = integer(object, "/metadata/generation").unwrap_or(0);
+            let seen = integer(found, "/observedGeneration").or(integer(object, "/status/observedGeneration"));
+            Ok(seen.is_none_or(|seen| seen >= generation) && text(found, "/status").eq_ignore_ascii_case(status))
         }
         Goal::Field { path, value } => {
-            let values = path.values(object).unwrap_or_default();
-            match value {
-                None => !values.is_empty(),
-                Some(wanted) => matches!(values.as_slice(), [one] if api::json::scalar(one) == *wanted),
+            match (path.values(object).map_err(|why| Failure::message(why.to_string()))?.as_slice(), value) {
+                ([], _) => Ok(false),
+                ([_], None) => Ok(true),
+                ([Value::Array(_) | Value::Object(_)], _) => {
+                    Err(Failure::message("jsonpath leads to a nested object or list which is not supported"))
+                }
+                ([one], Some(wanted)) => Ok(scalar(one).trim() == wanted.trim()),
+                _ => Err(Failure::message("given jsonpath expression matches more than one value")),
             }
         }
     }
@@ -208,6 +220,8 @@ mod tests {
         let second = server.kubectl("wait pod/a --for=condition=Ready --for=condition=Other --timeout=1s");
         assert_eq!(second.stderr, "error: timed out waiting for the condition on pods/a\n");
         assert_eq!(second.stdout, "pod/a condition met\n");
+        let nested = server.kubectl("wait pod/a --for=jsonpath={.status}=Running").stderr;
+        assert_eq!(nested, "error: jsonpath leads to a nested object or list which is not supported\n");
     }
 
     #[test]

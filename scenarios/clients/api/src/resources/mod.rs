@@ -217,7 +217,11 @@ impl Resource {
     pub fn find_among(word: &str, discovered: &[Resource]) -> Result<Resource, UnknownResource> {
         let lower = word.to_lowercase();
         let (name, rest) = lower.split_once('.').unwrap_or((&lower, ""));
-        let found = TABLE.iter().chain(OTHER_VERSIONS).chain(discovered).find(|r| r.is_called(name) && r.is_in(rest));
+        // As upstream, a short name loses its version.
+        let group = rest.split_once('.').map(|(_, group)| group);
+        let fits =
+            |r: &&Resource| r.is_called(name) && r.is_in(rest) || r.short.contains(&name) && group == Some(r.group);
+        let found = TABLE.iter().chain(OTHER_VERSIONS).chain(discovered).find(fits);
         let given = word.split('.').next().unwrap_or(word);
         found.copied().ok_or_else(|| UnknownResource(given.into()))
     }

@@ -49,7 +49,7 @@ pub(super) fn begin(session: &mut Session, pods: Vec<PodDelete>, options: &Optio
     let mut errors = Vec::new();
     if options.disable_eviction {
         match delete_all(session, &pods, options)? {
-            Ok(()) if options.dry_run == DryRun::Server => {}
+            // Upstream waits even after a dry run on the server.
             Ok(()) => steps.extend((0..pods.len()).map(|pod| (session.now(), pod, NextStep::Check))),
             Err(error) => errors.push(error),
         }

@@ -25,7 +25,6 @@ pub(crate) const FLAGS: &[Flag] = &[
     ("force", ' ', Takes::Bool),
     ("ignore-daemonsets", ' ', Takes::Bool),
     ("delete-emptydir-data", ' ', Takes::Bool),
-    ("delete-local-data", ' ', Takes::Bool),
     ("disable-eviction", ' ', Takes::Bool),
     ("grace-period", ' ', Takes::Int(64)),
     ("timeout", ' ', Takes::Duration),
@@ -81,7 +80,7 @@ pub(crate) fn drain(session: &mut Session, args: &Args) -> Step<()> {
     let options = Options {
         force: args.bool("force"),
         ignore_daemon_sets: args.bool("ignore-daemonsets"),
-        delete_empty_dir: args.bool("delete-emptydir-data") || args.bool("delete-local-data"),
+        delete_empty_dir: args.bool("delete-emptydir-data"),
         disable_eviction: args.bool("disable-eviction"),
         grace_period: args.int("grace-period").unwrap_or(-1),
         timeout: args.duration("timeout").unwrap_or(0),
@@ -112,12 +111,6 @@ pub(crate) fn drain(session: &mut Session, args: &Args) -> Step<()> {
 }
 
 fn start(session: &mut Session, args: &Args, options: &Options) -> Step<Drain> {
-    if args.has("delete-local-data") {
-        session.error_line(
-            "Flag --delete-local-data has been deprecated, This option is deprecated and will be deleted. Use \
-             --delete-emptydir-data.",
-        );
-    }
     let nodes = nodes(session, args)?;
     // A node that cannot be cordoned is drained nevertheless.
     cordon_nodes(session, &nodes, true, options.dry_run)?;

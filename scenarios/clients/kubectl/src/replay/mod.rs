@@ -17,7 +17,7 @@ use serde_json::Value;
 use super::errors::Failure;
 use super::flags::Globals;
 use super::kubeconfig::Kubeconfigs;
-use super::request_log::RequestLog;
+use super::request_log::{self, RequestLog};
 use super::{Answer, ApiCall, ApiVerb, Call, Files, Kubectl, LogStream, Loop, Process, Progress, Run, SavedFile};
 
 /// Retries of a request that the server asked to retry – constant; Kubernetes: client-go's default maxRetries, 10.
@@ -56,6 +56,8 @@ pub(crate) struct Session<'a, 'f> {
     pub discovered: Vec<Resource>,
     pub kubeconfigs: Arc<Kubeconfigs>,
     pub eviction_order: crate::EvictionOrder,
+    /// The exit code after an error.
+    pub error_code: i32,
     /// Number of random suffixes so far.
     suffixes: u64,
     /// Warnings of the server that have been printed; kubectl prints each once.
@@ -79,6 +81,7 @@ impl<'a, 'f> Session<'a, 'f> {
             discovered,
             kubeconfigs,
             eviction_order,
+            error_code: 1,
             suffixes: 0,
             warned: Vec::new(),
         }
@@ -184,6 +187,12 @@ impl<'a, 'f> Session<'a, 'f> {
         self.error_line(&format!("Warning: {text}"));
     }
 
+    /// `klog.Warning` at a place in upstream's source, such as `prune.go:71`.
+    pub fn log_warning(&mut self, source: &str, text: &str) {
+        let header = request_log::header('W', self.now(), self.process().program.seed, source);
+        self.error_line(&format!("{header} {text}"));
+    }
+
     /// How many different warnings the server has sent.
     pub fn server_warnings(&self) -> usize {
         self.warned.len()
@@ -211,6 +220,9 @@ impl<'a, 'f> Session<'a, 'f> {
     /// Sends a request and returns the body of a successful answer, borrowed: a replay must not copy what it has read
     /// before.
     pub fn call(&mut self, mut call: ApiCall) -> Step<&'a Value> {
+        if call.name.as_deref() == Some("") {
+            return Err(Failure::message("resource name may not be empty").into());
+        }
         call.timeout = call.timeout.or(self.globals.request_timeout);
         call.user.clone_from(&self.user);
         let mut tries = 0;
@@ -364,7 +376,7 @@ impl<'a, 'f> Session<'a, 'f> {
             Ok(object) => return Ok(object),
             Err(failure) => failure,
         };
-        if let (true, Some(namespace)) = (failure.is_not_found(), namespace)
+        if let (true, Some(namespace)) = (failure.is_not_found() && resource.namespaced, namespace)
             && namespace != "default"
         {
             let call = Resource::NAMESPACES.call(ApiVerb::Get, None);

@@ -31,6 +31,7 @@ pub struct FailedCommand {
 pub(crate) fn failed(command: &str, exit: &Exit) -> bool {
     let mut words = command.split_whitespace().skip(1).filter(|word| !word.starts_with('-'));
     let answers = match (words.next(), words.next()) {
+        (Some("diff"), _) if command.starts_with("kubectl ") => exit.code == 1,
         (Some("diff"), _) | (Some("auth"), Some("can-i")) => exit.stderr.is_empty() && exit.code == 1,
         // It passes on the code of the command before it.
         _ => command.trim() == "exit",
@@ -90,7 +91,7 @@ mod tests {
         assert!(!failed("kubectl diff -f -", &exit(1, "")));
         assert!(!failed("kubectl auth can-i create pods", &exit(1, "")));
         assert!(!failed("kubectl get pods -w", &exit(INTERRUPTED, "")));
-        assert!(failed("kubectl diff -f -", &exit(1, "error: unknown flag")));
+        assert!(failed("kubectl diff -f -", &exit(2, "error: unknown flag")));
         assert!(failed("kubectl get pod x", &exit(1, "Error from server (NotFound)")));
     }
 

@@ -26,7 +26,8 @@ fn an_autoscaler_can_be_written_and_read_in_both_versions() {
               targetCPUUtilizationPercentage: 60
         `);
         expect(get("hpa", "web").spec.metrics[0].resource.target.averageUtilization == 60, "a metric of v2");
-        let first = kubectl("get hpa.v1.autoscaling web -o jsonpath='{.spec.targetCPUUtilizationPercentage}'");
+        let first = kubectl("get horizontalpodautoscalers.v1.autoscaling web " +
+            "-o jsonpath='{.spec.targetCPUUtilizationPercentage}'");
         expect(first.stdout == "60", "the field of v1");"#,
     );
 }
