@@ -18,6 +18,7 @@ use kernel::Duration;
 use kernel::sort::SharedSort;
 use objects::event::EventType;
 use objects::pod_terms::{Effect, Resources, Taint, tolerations};
+use objects::quantity::Quantity;
 use objects::{Key, Kind, Labels, Name, Pod, PodSpec, Uid};
 use protocol::client::connection::Call;
 use protocol::event::Effects;
@@ -51,6 +52,11 @@ impl Offer {
             ("pods".into(), spec.pods.to_string().into()),
         ];
         capacity.extend(spec.extended.iter().cloned());
+        for (_, amount) in &mut capacity {
+            if let Ok(quantity) = Quantity::parse(amount) {
+                *amount = quantity.canonical().into();
+            }
+        }
         let kept = |name: &str, amount: &Name| find_allocatable(name, amount, configuration);
         let allocatable: Arc<[(Name, Name)]> = match spec.allocatable.is_empty() {
             true => capacity.iter().map(|(name, amount)| (name.clone(), kept(name, amount))).collect(),

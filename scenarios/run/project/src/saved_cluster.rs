@@ -252,7 +252,10 @@ fn node_spec(node: &wavetank_engine::objects::Node) -> NodeSpec {
             "cpu" => spec.cpu = amount.clone(),
             "memory" => spec.memory = amount.clone(),
             "ephemeral-storage" => spec.ephemeral_storage = amount.clone(),
-            "pods" => spec.pods = amount.parse().unwrap_or(spec.pods),
+            "pods" => {
+                let count = Quantity::parse(amount).ok().and_then(|count| count.value().try_into().ok());
+                spec.pods = count.unwrap_or(spec.pods);
+            }
             other if other.starts_with("hugepages-") => {}
             _ => spec.extended.push((name.clone(), amount.clone())),
         }
