@@ -56,7 +56,7 @@ $ echo 'wavetank does not know you'
 wavetank does not know you
 $ mkfifo pipe 2>&1 | wc -l
 0
-$ for i in 1 2; do kubectl get pods -o kyaml >/dev/null 2>&1; done; echo done
+$ for i in 1 2; do kubectl kuberc view >/dev/null 2>&1; done; echo done
 $ (sleep 3; traceroute web > hops.txt 2>&1) &
 $ sleep 5
 $ cat hops.txt

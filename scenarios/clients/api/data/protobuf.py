@@ -3,9 +3,10 @@
     cd CHECKOUT/staging/src/k8s.io
     python3 protobuf.py api apimachinery/pkg apiextensions-apiserver/pkg kube-aggregator/pkg
 
-A message is a map from field number to [name in JSON, type, how]: `how` is "" (one), "omitempty" (one, and JSON leaves
-out its zero value), "repeated", "map", or "inline" for a message whose fields stand in the JSON object around it. The
-proto files tell neither names in JSON nor "omitempty" and "inline"; the Go structures beside them do.
+A message is a map from field number to [name in JSON, type, how, place]: `how` is "" (one), "omitempty" (one, and JSON
+leaves out its zero value), "repeated", "map", or "inline" for a message whose fields stand in the JSON object around
+it. The proto files tell neither names in JSON nor "omitempty" and "inline"; the Go structures beside them do. `place`
+is the position in the message, which is that in the Go structure.
 """
 
 import gzip, json, pathlib, re, sys
@@ -39,7 +40,7 @@ for root in sys.argv[1:]:
                         how = "inline"
                     elif not how and not declared[-1].startswith("*") and ("omitempty" if scalar else "omitzero") in options:
                         how = "omitempty"
-                fields[number] = [field, kind, how]
+                fields[number] = [field, kind, how, len(fields)]
             messages[full] = fields
 
 messages = {name: fields for name, fields in messages.items() if not re.search(r"\.v\d+(alpha|beta)\d+\.|testapigroup", name)}

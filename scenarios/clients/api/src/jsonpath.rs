@@ -22,8 +22,9 @@ pub struct Template {
 }
 
 /// Why a template has no output for an object; printed in kubectl's words.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
+    Identifier(String),
     OutOfBounds { index: i64, length: i64 },
     Backwards { start: i64, end: i64 },
     Step,
@@ -39,13 +40,18 @@ enum Node {
 
 #[derive(Clone, Debug, PartialEq)]
 enum Step {
+    /// A word without a leading dot, which is an error only when it is evaluated.
+    Identifier(String),
     Field(String),
     Wildcard,
     Recursive,
     Index(i64),
     Slice(Option<i64>, Option<i64>, i64),
     Union(Vec<Step>),
-    Filter { left: Operand, right: Option<(String, Operand)> },
+    Filter {
+        left: Operand,
+        right: Option<(String, Operand)>,
+    },
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -104,6 +110,7 @@ impl fmt::Display for Error {
                 write!(f, "array index out of bounds: index {index}, length {length}")
             }
             Error::Backwards { start, end } => write!(f, "starting index {start} is greater than ending index {end}"),
+            Error::Identifier(word) => write!(f, "unrecognized identifier {word}"),
             Error::Step => f.write_str("step must be > 0"),
             Error::TooLarge => TooLarge.fmt(f),
         }
@@ -187,6 +194,7 @@ impl Walk<'_> {
         self.0.step()?;
         let before = out.len();
         match (step, value) {
+            (Step::Identifier(word), _) => return Err(Error::Identifier(word.clone())),
             (Step::Field(name), _) if name.is_empty() => out.push(value),
             (Step::Field(name), _) => out.extend(value.get(name)),
             (Step::Wildcard, Value::Object(map)) => out.extend(map.values()),
@@ -366,8 +374,7 @@ impl Parser {
                 c if c.is_whitespace() => {}
                 c if c.is_alphabetic() && steps.is_empty() => {
                     parser.at -= 1;
-                    let word = parser.word();
-                    return Err(format!("unrecognized identifier {word}"));
+                    steps.push(Step::Identifier(parser.word()));
                 }
                 c => return Err(format!("unexpected character {c:?} in action")),
             }

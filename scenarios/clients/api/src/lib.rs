@@ -9,7 +9,7 @@
 //! * [`resources`] – the types that discovery returns; [`schema`] – their fields, with descriptions.
 //! * [`printers`] – the cells of tables; [`rows`] – rows that hold until their object changes.
 //! * [`pages`] – lists in pages; [`protobuf`] – the encoding that clients in Go use, and that etcd holds.
-//! * [`yaml`], [`yaml_out`] – manifests as kubectl reads and prints them.
+//! * [`yaml`], [`yaml_out`], [`kyaml`] – manifests as kubectl reads and prints them.
 //! * [`json`], [`jsonpath`] – parts of objects; [`selectors`], [`duration`] – label selectors and ages as text.
 //! * [`size`] – the maximum for what aliases, paths and templates make of their input.
 
@@ -21,6 +21,7 @@ pub mod http_text;
 pub mod identity;
 pub mod json;
 pub mod jsonpath;
+pub mod kyaml;
 pub mod pages;
 pub mod printers;
 pub mod protobuf;

@@ -11,6 +11,7 @@ mod messages;
 mod read;
 mod write;
 
+pub(crate) use messages::Message;
 pub use read::{Unreadable, to_json};
 pub use write::{event, from_json};
 

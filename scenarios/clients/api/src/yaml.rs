@@ -444,7 +444,9 @@ fn syntax(error: &ScanError, text: &str) -> String {
         ErrorKind::ExpectedFlowMappingSeparator | ErrorKind::UnexpectedEofFlowMapping => {
             format!("line {}: did not find expected ',' or '}}'", line.saturating_sub(1).max(1))
         }
-        ErrorKind::ExpectedFlowSequenceSeparator | ErrorKind::UnexpectedEofFlowSequence => {
+        ErrorKind::ExpectedFlowSequenceSeparator
+        | ErrorKind::UnexpectedEofFlowSequence
+        | ErrorKind::UnclosedFlowCollection { open: '[' } => {
             format!("line {}: did not find expected ',' or ']'", line.saturating_sub(1).max(1))
         }
         ErrorKind::TabNotAllowed | ErrorKind::TabInBlockIndentation => {

@@ -5,7 +5,9 @@
 //! Models: sigs.k8s.io/yaml goyaml.v2 (emitterc.go, encode.go `stringv`), kubernetes v1.36.2
 //! staging/src/k8s.io/cli-runtime/pkg/printers/{yaml,json}.go.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
+
+use crate::protobuf::Message;
 
 /// Column at which the emitter folds – constant; goyaml best_width, 80.
 const WIDTH: usize = 80;
@@ -19,8 +21,12 @@ pub fn yaml(value: &Value) -> String {
 
 /// The object as JSON with sorted keys, indented by four blanks, ending with a line end.
 pub fn json(value: &Value) -> String {
+    json_in_order(value, KeyOrder::SORTED)
+}
+
+pub fn json_in_order(value: &Value, order: KeyOrder) -> String {
     let mut out = String::new();
-    json_node(&mut out, value, 0);
+    json_node(&mut out, value, order, 0);
     out.push('\n');
     out
 }
@@ -32,7 +38,32 @@ pub fn compact(value: &Value) -> String {
     out
 }
 
-fn sorted(map: &serde_json::Map<String, Value>) -> Vec<(&String, &Value)> {
+/// Go prints the keys of a map sorted, and those of a struct as they are declared.
+#[derive(Clone, Copy)]
+pub struct KeyOrder(Option<&'static Message>);
+
+impl KeyOrder {
+    pub const SORTED: KeyOrder = KeyOrder(None);
+
+    /// The order of the Go struct of a built-in object.
+    pub fn of_struct(object: &Value) -> KeyOrder {
+        KeyOrder(Message::of_kind(crate::json::text(object, "/apiVersion"), crate::json::text(object, "/kind")))
+    }
+
+    /// The entries in this order, each with the order of its value.
+    pub(crate) fn arrange(self, map: &Map<String, Value>) -> Vec<(&String, &Value, KeyOrder)> {
+        let find = |key: &str| self.0?.find_key(key);
+        let mut entries = sorted(map);
+        if self.0.is_some() {
+            // `kind` and `apiVersion` come first, and are no fields of an object's message.
+            entries.sort_by_cached_key(|(key, _)| (find(key).map(|(places, _)| places), *key != "kind"));
+        }
+        let inner = |key: &str| KeyOrder(find(key).and_then(|(_, field)| field.message()));
+        entries.into_iter().map(|(key, value)| (key, value, inner(key))).collect()
+    }
+}
+
+fn sorted(map: &Map<String, Value>) -> Vec<(&String, &Value)> {
     let mut entries: Vec<_> = map.iter().collect();
     entries.sort_by_key(|(key, _)| *key);
     entries
@@ -80,7 +111,7 @@ fn push_json_text(out: &mut String, text: &str) {
     }
 }
 
-fn json_node(out: &mut String, value: &Value, depth: usize) {
+fn json_node(out: &mut String, value: &Value, order: KeyOrder, depth: usize) {
     let line = |out: &mut String, depth: usize| {
         out.push('\n');
         out.push_str(&"    ".repeat(depth));
@@ -88,14 +119,14 @@ fn json_node(out: &mut String, value: &Value, depth: usize) {
     match value {
         Value::Object(map) if !map.is_empty() => {
             out.push('{');
-            for (i, (key, value)) in sorted(map).into_iter().enumerate() {
+            for (i, (key, value, order)) in order.arrange(map).into_iter().enumerate() {
                 if i > 0 {
                     out.push(',');
                 }
                 line(out, depth + 1);
-                out.push_str(&Value::String(key.clone()).to_string());
+                push_json_text(out, key);
                 out.push_str(": ");
-                json_node(out, value, depth + 1);
+                json_node(out, value, order, depth + 1);
             }
             line(out, depth);
             out.push('}');
@@ -107,12 +138,12 @@ fn json_node(out: &mut String, value: &Value, depth: usize) {
                     out.push(',');
                 }
                 line(out, depth + 1);
-                json_node(out, item, depth + 1);
+                json_node(out, item, order, depth + 1);
             }
             line(out, depth);
             out.push(']');
         }
-        other => out.push_str(&other.to_string()),
+        other => compact_node(out, other),
     }
 }
 
@@ -369,7 +400,8 @@ conditions:
         let text = json(&json!({"b": [1, {"c": "d<"}], "a": {}}));
         assert_eq!(
             text,
-            "{\n    \"a\": {},\n    \"b\": [\n        1,\n        {\n            \"c\": \"d<\"\n        }\n    ]\n}\n"
+            "{\n    \"a\": {},\n    \"b\": [\n        1,\n        {\n            \"c\": \"d\\u003c\"\n        }\n    \
+             ]\n}\n"
         );
         assert_eq!(compact(&json!({"b": "<a>", "a": 1})), "{\"a\":1,\"b\":\"\\u003ca\\u003e\"}");
     }

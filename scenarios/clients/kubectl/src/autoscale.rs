@@ -24,13 +24,13 @@ pub(crate) const FLAGS: &[Flag] = &[
 ];
 
 pub(crate) fn autoscale(session: &mut Session, args: &Args) -> Step<()> {
-    args.require(&["max"])?;
     if args.has("cpu-percent") {
         session.error_line(
             "Flag --cpu-percent has been deprecated, Use --cpu with percentage or resource quantity format (e.g., \
              '70%' for utilization or '500m' for milliCPU).",
         );
     }
+    args.require(&["max"])?;
     let dry_run = args.dry_run()?;
     let minimum = args.int("min").unwrap_or(-1);
     let maximum = args.int("max").unwrap_or(-1);
@@ -47,15 +47,16 @@ pub(crate) fn autoscale(session: &mut Session, args: &Args) -> Step<()> {
         return Err(Failure::message("--cpu-percent and --cpu are mutually exclusive").into());
     }
     let metrics = metrics(args, percent)?;
-    let (found, failures) = infos(session, args, &args.words)?;
-    Failure::collect(failures)?;
-    for info in &found {
-        autoscale_one(session, args, info, &metrics, dry_run)?;
-    }
-    if found.is_empty() {
+    let (found, missing) = infos(session, args, &args.words)?;
+    if found.is_empty() && missing.is_empty() {
         return Err(Failure::message("no objects passed to autoscale").into());
     }
-    Ok(())
+    let mut failures = Vec::new();
+    for info in &found {
+        failures.extend(attempt(autoscale_one(session, args, info, &metrics, dry_run))?.err());
+    }
+    failures.extend(missing);
+    Ok(Failure::collect(failures)?)
 }
 
 fn metrics(args: &Args, percent: Option<i64>) -> Result<Vec<Value>, Failure> {
@@ -75,10 +76,9 @@ fn metrics(args: &Args, percent: Option<i64>) -> Result<Vec<Value>, Failure> {
 /// `70%` is a percentage of the request; a number without a unit gets the resource's usual unit.
 fn target(text: &str, name: &str, unit: &str) -> Result<Value, Failure> {
     if let Some(percent) = text.strip_suffix('%') {
-        let number: i32 = percent.parse().map_err(|_| Failure::message(format!("invalid percentage value: {text}")))?;
-        if number < 0 {
-            return Err(Failure::message(format!("invalid percentage value: {text}")));
-        }
+        let Ok(number @ 0..) = percent.parse::<i32>() else {
+            return Err(Failure::message(format!("invalid percentage value: {percent}")));
+        };
         return Ok(json!({"averageUtilization": number, "type": "Utilization"}));
     }
     let plain = text.parse::<f64>().is_ok();
@@ -132,7 +132,8 @@ fn autoscale_one(session: &mut Session, args: &Args, info: &Info, metrics: &[Val
     let autoscalers = Resource::HORIZONTALPODAUTOSCALERS;
     if dry_run.is_local() {
         object["status"] = json!({"currentMetrics": null, "desiredReplicas": 0});
-        return writing::print_result(session, args, &autoscalers, &object, "created", dry_run);
+        let printed = attempt(writing::print_result(session, args, &autoscalers, &object, "created", dry_run))?;
+        return Ok(printed.map_err(|failure| refused(args, failure))?);
     }
     let body = if args.bool("save-config") { super::applied::with_last_applied(&object) } else { object };
     let call = ApiCall {

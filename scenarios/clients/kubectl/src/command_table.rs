@@ -24,7 +24,11 @@ pub(crate) struct Command {
 pub(crate) const COMMANDS: &[Command] = &[
     Command { words: &["get"], flags: &[get::FLAGS, FILES], verb: get::get },
     Command { words: &["describe"], flags: &[describe::FLAGS, FILES], verb: describe::describe },
-    Command { words: &["create"], flags: &[create::FLAGS, FILES, PRINT, RECORD], verb: create::from_files },
+    Command {
+        words: &["create"],
+        flags: &[create::FLAGS, create::FILE_FLAGS, FILES, PRINT, RECORD],
+        verb: create::from_files,
+    },
     Command { words: &["create", "namespace"], flags: &[create::FLAGS, PRINT], verb: create::namespace },
     Command {
         words: &["create", "deployment"],
@@ -58,7 +62,7 @@ pub(crate) const COMMANDS: &[Command] = &[
     },
     Command {
         words: &["create", "secret", "generic"],
-        flags: &[create::FLAGS, create::config::DATA_FLAGS, PRINT],
+        flags: &[create::FLAGS, create::config::DATA_FLAGS, create::secret::GENERIC_FLAGS, PRINT],
         verb: create::secret::generic,
     },
     Command {
@@ -118,12 +122,12 @@ pub(crate) const COMMANDS: &[Command] = &[
     },
     Command {
         words: &["create", "clusterrole"],
-        flags: &[create::FLAGS, create::rbac::ROLE_FLAGS, PRINT],
+        flags: &[create::FLAGS, create::rbac::ROLE_FLAGS, create::rbac::CLUSTER_ROLE_FLAGS, PRINT],
         verb: create::rbac::cluster_role,
     },
     Command {
         words: &["create", "rolebinding"],
-        flags: &[create::FLAGS, create::rbac::BINDING_FLAGS, PRINT],
+        flags: &[create::FLAGS, create::rbac::BINDING_FLAGS, create::rbac::ROLE_BINDING_FLAGS, PRINT],
         verb: create::rbac::role_binding,
     },
     Command {

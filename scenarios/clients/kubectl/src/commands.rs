@@ -9,7 +9,7 @@ use super::command_table::{ALIASES, COMMANDS};
 use super::errors::Failure;
 use super::flags::{Flag, first_word, parse};
 use super::replay::{Session, Step, attempt};
-use super::{config, help, unsimulated_flags};
+use super::{config, help, unsimulated_flags, writing};
 
 /// Commands that are not simulated: the reason and an alternative.
 const ALTERNATIVES: &[(&[&str], &str)] = &[(&["plugin", "kuberc"], "it does not affect a cluster")];
@@ -72,6 +72,7 @@ pub(crate) fn dispatch(session: &mut Session) -> Step<()> {
         session.globals.context_namespace = selected.namespace;
         session.user = config::identity::acting(selected.user, &args)?;
     }
+    writing::check_flags(session, &args)?;
     match attempt((command.verb)(session, &args))? {
         Err(Failure::Help) => help::of_command(session, &args.command),
         Ok(()) if args.bool("warnings-as-errors") => match session.server_warnings() {

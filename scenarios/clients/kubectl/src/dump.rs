@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::errors::Failure;
 use super::flags::{Args, Flag, Takes};
-use super::get::output::Format;
+use super::get::output::{Format, Held};
 use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb};
 
@@ -28,7 +28,7 @@ pub(crate) fn dump(session: &mut Session, args: &Args) -> Step<()> {
     if !matches!(args.text("output-directory"), "" | "-") {
         return Err(Failure::not_simulated("cluster-info dump --output-directory is not simulated").into());
     }
-    let format = Format::requested(session, args)?.unwrap_or(Format::Json);
+    let format = Format::requested(session, args)?.unwrap_or(Format::Json(Held::Structs));
     objects(session, &format, &Resource::NODES, None)?;
     let namespaces = if args.bool("all-namespaces") {
         let found = session.list(Resource::NAMESPACES.call(ApiVerb::List, None))?;

@@ -3,6 +3,8 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/expose/expose.go, pkg/polymorphichelpers/
 //! {canbeexposed,mapbasedselectorforobject,portsforobject,protocolsforobject}.go.
 
+use std::collections::BTreeSet;
+
 use api::json::{list, number, pairs, text};
 use api::resources::Resource;
 use serde_json::{Map, Value, json};
@@ -11,7 +13,7 @@ use super::builder::infos;
 use super::errors::Failure;
 use super::flags::{Args, DryRun, Flag, Takes};
 use super::info::Info;
-use super::replay::{Session, Step};
+use super::replay::{Session, Step, attempt};
 use super::{ApiCall, ApiVerb, patch, writing};
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -37,18 +39,23 @@ const MAX_NAME_LENGTH: usize = 63;
 
 pub(crate) fn expose(session: &mut Session, args: &Args) -> Step<()> {
     let dry_run = args.dry_run()?;
-    let (infos, failures) = infos(session, &args.without("selector"), &args.words)?;
-    Failure::collect(failures)?;
+    let (infos, missing) = infos(session, &args.without("selector"), &args.words)?;
+    let mut failures = Vec::new();
     for info in &infos {
-        let mut service = service(args, info)?;
-        if let Some(overrides) = args.given("overrides") {
-            let overrides: Value = serde_json::from_str(&overrides)
-                .map_err(|why| Failure::message(format!("invalid --overrides: {why}")))?;
-            patch::merge_json(&mut service, &overrides);
-        }
-        post(session, args, service, dry_run, "exposed", "kubectl-expose")?;
+        failures.extend(attempt(expose_one(session, args, info, dry_run))?.err());
     }
-    Ok(())
+    failures.extend(missing);
+    Ok(Failure::collect(failures)?)
+}
+
+fn expose_one(session: &mut Session, args: &Args, info: &Info, dry_run: DryRun) -> Step<()> {
+    let mut service = service(args, info)?;
+    if let Some(overrides) = args.given("overrides") {
+        let overrides: Value =
+            serde_json::from_str(&overrides).map_err(|why| Failure::message(format!("invalid --overrides: {why}")))?;
+        patch::merge_json(&mut service, &overrides);
+    }
+    post(session, args, service, dry_run, "exposed", "kubectl-expose")
 }
 
 /// Creates a Service and prints the result.
@@ -91,9 +98,10 @@ fn service(args: &Args, info: &Info) -> Result<Value, Failure> {
         })?,
     };
     let own_ports = ports_of(object, info.resource.kind);
+    let mut seen = BTreeSet::new();
     let ports: Vec<String> = match args.given("port") {
         Some(ports) => ports.split(',').map(str::to_string).collect(),
-        None => own_ports.iter().map(|(port, _)| port.to_string()).collect(),
+        None => own_ports.iter().filter(|(port, _)| seen.insert(*port)).map(|(port, _)| port.to_string()).collect(),
     };
     if ports.is_empty() && args.text("cluster-ip") != "None" {
         return Err(Failure::message("couldn't find port via --port flag or introspection"));
@@ -119,21 +127,25 @@ fn build(
     let mut list = Vec::new();
     for (i, port) in ports.iter().enumerate() {
         let number = go::strconv::atoi(port).map_err(Failure::message)?;
-        let protocol = match args.given("protocol") {
-            Some(protocol) => protocol,
-            None => {
-                own.iter().find(|(of, _)| *of == number).map_or("TCP".to_string(), |(_, protocol)| protocol.clone())
-            }
-        };
+        let mut protocols: Vec<&str> = own.iter().filter(|(of, _)| *of == number).map(|(_, it)| it.as_str()).collect();
+        match args.text("protocol") {
+            "" if protocols.is_empty() => protocols.push("TCP"),
+            "" => {}
+            given => protocols = vec![given],
+        }
         let target = match &target {
             Some(target) => target.parse::<i32>().map_or_else(|_| json!(target), |number| json!(number)),
             None => json!(number),
         };
-        let mut entry = json!({"port": number, "protocol": protocol, "targetPort": target});
-        if ports.len() > 1 {
-            entry["name"] = format!("port-{}", i + 1).into();
+        for protocol in &protocols {
+            let mut entry = json!({"port": number, "protocol": protocol, "targetPort": target});
+            if protocols.len() > 1 {
+                entry["name"] = format!("port-{}-{}", i + 1, protocol.to_lowercase()).into();
+            } else if ports.len() > 1 {
+                entry["name"] = format!("port-{}", i + 1).into();
+            }
+            list.push(entry);
         }
-        list.push(entry);
     }
     let mut spec = json!({"selector": selector});
     if !list.is_empty() {
@@ -167,7 +179,8 @@ fn build(
 pub(crate) fn service_of_run(args: &Args, name: &str, port: &str, labels: &Value) -> Result<Value, Failure> {
     let labels = labels.as_object().cloned().unwrap_or_default();
     let selector = labels.clone();
-    build(args, name, Map::new(), selector, &[port.to_string()], &[])
+    let labels = if args.given("labels").is_some() { labels } else { Map::new() };
+    build(args, name, labels, selector, &[port.to_string()], &[])
 }
 
 fn labels(text: &str) -> Result<Map<String, Value>, Failure> {

@@ -174,9 +174,12 @@ impl Args {
             return if self.text("dry-run") == "server" { Err(Failure::message(text)) } else { Ok(DryRun::Local) };
         }
         match self.text_or("dry-run", "none") {
-            "none" | "false" => Ok(DryRun::No),
+            "none" => Ok(DryRun::No),
             "server" => Ok(DryRun::Server),
-            "client" | "unchanged" | "true" => Ok(DryRun::Client),
+            "client" | "unchanged" => Ok(DryRun::Client),
+            other if let Ok(is_dry) = go::strconv::parse_bool(other) => {
+                Ok(if is_dry { DryRun::Client } else { DryRun::No })
+            }
             other => Err(Failure::message(format!(
                 "Invalid dry-run value ({other}). Must be \"none\", \"server\", or \"client\"."
             ))),

@@ -2,7 +2,10 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/patch/patch.go.
 
+use api::resources::Resource;
 use api::yaml;
+use go::strconv::quote;
+use objects::go_json;
 use serde_json::Value;
 
 use super::builder::infos;
@@ -22,13 +25,13 @@ pub(crate) const FLAGS: &[Flag] = &[
 ];
 
 pub(crate) fn patch(session: &mut Session, args: &Args) -> Step<()> {
-    let (kind, merge) = match args.text_or("type", "strategic") {
+    let (kind, merge) = match args.text_or("type", "strategic").to_lowercase().as_str() {
         "strategic" => (PatchType::StrategicMerge, EnginePatch::StrategicMerge),
         "merge" => (PatchType::Merge, EnginePatch::Merge),
         "json" => (PatchType::Json, EnginePatch::Json),
         other => {
             let text = format!("--type must be one of [json merge strategic], not \"{other}\"");
-            return Err(args.usage(text).into());
+            return Err(Failure::Message(text).into());
         }
     };
     let text = match (args.given("patch"), args.given("patch-file")) {
@@ -39,13 +42,20 @@ pub(crate) fn patch(session: &mut Session, args: &Args) -> Step<()> {
             read.map_err(|why| Failure::message(format!("unable to read patch file: open {path}: {why}")))?
         }
         (None, None) => {
-            return Err(args.usage("must specify --patch or --patch-file containing the contents of the patch").into());
+            let text = "must specify --patch or --patch-file containing the contents of the patch";
+            return Err(Failure::message(text).into());
         }
     };
-    let body: Value =
-        yaml::value(&text).map_err(|why| Failure::message(format!("unable to parse \"{text}\": yaml: {why}")))?;
+    // kubectl passes on whatever begins like JSON. A call holds only values, so such a text goes as a string.
+    let malformed = if text.trim_start().starts_with('{') { go_json::check(text.as_bytes()).err() } else { None };
+    let body = match malformed {
+        Some(_) => Value::String(text),
+        None => yaml::value(&text)
+            .map_err(|why| Failure::message(format!("unable to parse {}: yaml: {why}", quote(args.text("patch")))))?,
+    };
     let dry_run = args.dry_run()?;
-    let (infos, mut failures) = infos(session, args, &args.words)?;
+    let (infos, missing) = infos(session, args, &args.words)?;
+    let mut failures = Vec::new();
     for info in &infos {
         let subresource = args.given("subresource");
         let call = ApiCall {
@@ -57,8 +67,12 @@ pub(crate) fn patch(session: &mut Session, args: &Args) -> Step<()> {
         };
         if dry_run.is_local() {
             match objects::patch::apply(info.resource.plural, merge, &info.object, &body) {
-                Ok(patched) => print(session, args, info, &patched, dry_run)?,
-                Err(why) => failures.push(Failure::Message(why)),
+                Ok(patched) => print(session, args, info, &patched)?,
+                Err(why) => failures.push(Failure::message(match (kind, &malformed) {
+                    (PatchType::StrategicMerge, Some(_)) => "invalid JSON document",
+                    (PatchType::Merge, Some(_)) => "Invalid JSON Patch",
+                    _ => malformed.as_ref().unwrap_or(&why),
+                })),
             }
             continue;
         }
@@ -68,18 +82,35 @@ pub(crate) fn patch(session: &mut Session, args: &Args) -> Step<()> {
             }
             Ok(patched) => {
                 record::note_afterwards(session, args, info, dry_run)?;
-                print(session, args, info, patched, dry_run)?;
+                print(session, args, info, patched)?;
             }
-            Err(failure) => failures.push(failure),
+            Err(failure) => failures.push(explain_refusal(failure, info, kind, malformed.as_deref())),
         }
     }
+    failures.extend(missing);
     if infos.is_empty() && failures.is_empty() {
         return Err(Failure::message("no objects passed to patch").into());
     }
     Ok(Failure::collect(failures)?)
 }
 
-fn print(session: &mut Session, args: &Args, info: &Info, patched: &Value, dry_run: DryRun) -> Step<()> {
+fn explain_refusal(failure: Failure, info: &Info, kind: PatchType, malformed: Option<&str>) -> Failure {
+    match (failure.reason(), malformed) {
+        ("UnsupportedMediaType", _) => {
+            let Resource { group, version, kind, .. } = info.resource;
+            let target = format!("{group}/{version}, Kind={kind}");
+            failure.wrap(&format!("application/strategic-merge-patch+json is not supported by {target}"))
+        }
+        ("BadRequest", Some(why)) => {
+            let step = if kind == PatchType::StrategicMerge { "" } else { "error decoding patch: " };
+            Failure::Status(api::asked::status(400, "BadRequest", &format!("{step}{why}")))
+        }
+        _ => failure,
+    }
+}
+
+fn print(session: &mut Session, args: &Args, info: &Info, patched: &Value) -> Step<()> {
     let outcome = if *patched == info.object { "patched (no change)" } else { "patched" };
-    writing::print_result(session, args, &info.resource, patched, outcome, dry_run)
+    // kubectl overwrites the words that mark a dry run.
+    writing::print_result(session, args, &info.resource, patched, outcome, DryRun::No)
 }

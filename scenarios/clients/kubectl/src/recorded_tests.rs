@@ -83,7 +83,9 @@ fn check(case: &Value) -> Result<(), String> {
 fn lines(text: &str) -> Vec<String> {
     let mut lines: Vec<String> = text
         .lines()
-        .map(|l| if l.starts_with("W1") { l.split("] ").last().unwrap_or(l) } else { l }.to_string())
+        .map(|l| {
+            if matches!(l.get(..2), Some("W0" | "W1")) { l.split("] ").last().unwrap_or(l) } else { l }.to_string()
+        })
         .collect();
     if lines.iter().any(|l| l.starts_with("* ")) {
         lines.sort();

@@ -23,7 +23,7 @@ const TIMEOUT: i64 = 300_000_000_000;
 
 pub(crate) fn replace(session: &mut Session, args: &Args) -> Step<()> {
     if !manifest::are_given(args) {
-        return Err(args.usage("Must specify --filename to replace").into());
+        return Err(Failure::message("must specify one of -f and -k").into());
     }
     if args.has("raw") {
         return raw::send(session, args, ApiVerb::Update);
@@ -44,7 +44,7 @@ pub(crate) fn replace(session: &mut Session, args: &Args) -> Step<()> {
         return Err(Failure::message(text).into());
     }
     let mut found = manifest::read(session, args)?;
-    if found.infos.is_empty() && found.failures.is_empty() {
+    if force && found.infos.is_empty() && found.failures.is_empty() {
         return Err(Failure::message("no objects passed to replace").into());
     }
     if force {

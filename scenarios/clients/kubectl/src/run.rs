@@ -63,9 +63,6 @@ pub(crate) fn run_pod(session: &mut Session, args: &Args) -> Step<()> {
     if !wrong.is_empty() {
         return Err(Failure::message(wrong).into());
     }
-    if args.text("dry-run") == "unchanged" {
-        session.error_line("--dry-run is deprecated and can be replaced with --dry-run=client.");
-    }
     let mut words = rest.to_vec();
     words.extend(args.after_dash.clone().unwrap_or_default());
     let container = container(args, name, image, words)?;
@@ -80,14 +77,20 @@ pub(crate) fn run_pod(session: &mut Session, args: &Args) -> Step<()> {
     let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec, "status": {}});
     let pod = overridden(args, pod)?;
     let namespace = session.globals.namespace().to_string();
-    if args.bool("expose") {
-        let Some(port) = args.given("port") else {
-            return Err(args.usage("--port must be set when exposing a service").into());
-        };
-        let service = expose::service_of_run(args, name, &port, &pod["metadata"]["labels"])?;
-        expose::post(session, args, service, dry_run, "created", "kubectl-run")?;
+    let port = args.text("port");
+    if args.bool("expose") && port.is_empty() {
+        return Err(args.usage("--port must be set when exposing a service").into());
     }
+    let labels = pod["metadata"]["labels"].clone();
     let created = post(session, args, &namespace, pod, dry_run)?;
+    if args.bool("expose") {
+        let service = expose::service_of_run(args, name, port, &labels)?;
+        expose::post(session, args, service, dry_run, "created", "kubectl-run")?;
+        if args.text("output") == "yaml" {
+            // The printer adds a second separator.
+            session.print_line("---");
+        }
+    }
     if attach {
         return attach::to_new_pod(session, args, &created);
     }
@@ -161,6 +164,9 @@ fn pairs(texts: &[String]) -> Result<Map<String, Value>, Failure> {
         let Some((key, value)) = text.split_once('=') else {
             return Err(Failure::message(format!("unexpected label spec: {text}")));
         };
+        if key.is_empty() {
+            return Err(Failure::message("unexpected empty label key"));
+        }
         map.insert(key.into(), value.into());
     }
     Ok(map)

@@ -4,6 +4,7 @@ use api::resources::Resource;
 use serde_json::Value;
 
 use super::applied::with_last_applied;
+use super::errors::Failure;
 use super::flags::{Args, DryRun};
 use super::get::output::Format;
 use super::replay::{Session, Step};
@@ -33,6 +34,38 @@ pub(crate) fn post(
     Ok(created.clone())
 }
 
+/// Whether the command makes one printer before it writes anything. The others make one for each object afterwards.
+fn has_one_printer(args: &Args) -> bool {
+    matches!(args.command.split(' ').nth(1), Some("create" | "replace" | "run" | "expose" | "set" | "scale"))
+}
+
+/// Reads `--dry-run` and `--output`, as commands do before their own checks.
+pub(crate) fn check_flags(session: &mut Session, args: &Args) -> Result<(), Failure> {
+    let has_wrong_words = match args.command.as_str() {
+        "kubectl create" | "kubectl apply" => !args.words.is_empty(),
+        "kubectl set env" => {
+            args.words.iter().skip_while(|word| !word.contains('=')).any(|it| !it.contains('=') && !it.ends_with('-'))
+        }
+        command => command.starts_with("kubectl create ") && args.words.len() != 1,
+    };
+    if has_wrong_words {
+        return Ok(());
+    }
+    let given = args.text("dry-run");
+    if given == "unchanged" {
+        session.log_warning("helpers.go:719", "--dry-run is deprecated and can be replaced with --dry-run=client.");
+    } else if let Ok(is_dry) = go::strconv::parse_bool(given) {
+        let (source, instead) = if is_dry { ("helpers.go:733", "client") } else { ("helpers.go:736", "none") };
+        let text = format!("is deprecated (boolean value) and can be replaced with --dry-run={instead}.");
+        session.log_warning(source, &format!("--dry-run={given} {text}"));
+    }
+    if has_one_printer(args) {
+        args.dry_run()?;
+        Format::requested(session, args)?;
+    }
+    Ok(())
+}
+
 /// Prints the success line, or the object in the requested format.
 pub(crate) fn print_result(
     session: &mut Session,
@@ -49,6 +82,10 @@ pub(crate) fn print_result(
         Some(format) => {
             let text = format.print(object, args.bool("show-managed-fields"))?;
             format.note_versions(session, object);
+            if matches!(format, Format::Yaml) && has_one_printer(args) && session.has_printed_object {
+                session.print_line("---");
+            }
+            session.has_printed_object = true;
             session.print(&text);
         }
     }

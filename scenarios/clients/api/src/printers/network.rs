@@ -146,9 +146,17 @@ pub(super) const INGRESS: &[Column] =
 
 pub(super) fn ingress(object: &Value, now: i64) -> Vec<String> {
     let rules = list(object, "/spec/rules");
-    let hosts: Vec<String> =
-        rules.iter().map(|rule| text(rule, "/host").to_string()).filter(|host| !host.is_empty()).collect();
-    let hosts = if hosts.is_empty() { "*".into() } else { first_three(&hosts, ",") };
+    let mut hosts = Vec::new();
+    let mut more = String::new();
+    for rule in rules {
+        if hosts.len() == SHOWN {
+            // Kubernetes counts the rules without a host, too.
+            more = format!(" + {} more...", rules.len() - SHOWN);
+        } else if !text(rule, "/host").is_empty() {
+            hosts.push(text(rule, "/host"));
+        }
+    }
+    let hosts = if hosts.is_empty() { "*".into() } else { hosts.join(",") + &more };
     let ports = if list(object, "/spec/tls").is_empty() { "80" } else { "80, 443" };
     vec![
         name(object).into(),
@@ -238,5 +246,7 @@ mod tests {
     fn an_ingress_without_hosts_takes_all() {
         let object = json!({"metadata": {"name": "i"}, "spec": {"tls": [{}], "rules": [{}]}});
         assert_eq!(ingress(&object, 0)[1..5], ["<none>", "*", "", "80, 443"]);
+        let mixed = json!({"spec": {"rules": [{}, {"host": "a"}, {"host": "b"}, {"host": "c"}, {}]}});
+        assert_eq!(ingress(&mixed, 0)[2], "a,b,c + 2 more...");
     }
 }

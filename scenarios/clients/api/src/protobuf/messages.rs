@@ -24,6 +24,8 @@ pub struct Field {
     pub name: String,
     pub kind: Type,
     pub how: How,
+    /// Its position in the Go struct.
+    place: u64,
 }
 
 pub enum Type {
@@ -106,9 +108,32 @@ impl Message {
     pub fn field(&self, number: u64) -> Option<&Field> {
         self.fields.binary_search_by_key(&number, |field| field.number).ok().map(|at| &self.fields[at])
     }
+
+    /// The field with this name in JSON, and its position within each of the inlined structs that lead to it.
+    pub fn find_key(&self, key: &str) -> Option<(Vec<u64>, &Field)> {
+        for field in &self.fields {
+            if field.how != How::Inline && field.name == key {
+                return Some((vec![field.place], field));
+            }
+            if field.how == How::Inline
+                && let Some((places, inner)) = field.message()?.find_key(key)
+            {
+                return Some(([vec![field.place], places].concat(), inner));
+            }
+        }
+        None
+    }
 }
 
 impl Field {
+    /// `None` for a scalar or a map.
+    pub fn message(&self) -> Option<&'static Message> {
+        match &self.kind {
+            Type::Message(name) if self.how != How::Map => Message::named(name),
+            _ => None,
+        }
+    }
+
     fn new(number: &str, field: &Value) -> Option<Self> {
         let kind = match field[1].as_str()? {
             "bool" => Type::Bool,
@@ -126,6 +151,12 @@ impl Field {
             "inline" => How::Inline,
             _ => How::One,
         };
-        Some(Field { number: number.parse().ok()?, name: field[0].as_str()?.to_owned(), kind, how })
+        Some(Field {
+            number: number.parse().ok()?,
+            name: field[0].as_str()?.to_owned(),
+            kind,
+            how,
+            place: field[3].as_u64()?,
+        })
     }
 }

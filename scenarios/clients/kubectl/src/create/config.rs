@@ -6,6 +6,7 @@
 use api::json::text;
 use api::resources::Resource;
 use base64::prelude::{BASE64_STANDARD, Engine};
+use go::strconv::quote;
 use serde_json::{Value, json};
 
 use super::super::ApiCall;
@@ -20,7 +21,6 @@ pub(crate) const DATA_FLAGS: &[Flag] = &[
     ("from-file", ' ', Takes::List),
     ("from-env-file", ' ', Takes::List),
     ("append-hash", ' ', Takes::Bool),
-    ("type", ' ', Takes::Text),
 ];
 
 /// `kubectl create serviceaccount NAME`
@@ -32,7 +32,7 @@ pub(crate) fn service_account(session: &mut Session, args: &Args) -> Step<()> {
 /// `kubectl create configmap NAME`
 pub(crate) fn config_map(session: &mut Session, args: &Args) -> Step<()> {
     let name = name_argument(args)?;
-    let data = data(session, args)?;
+    let data = data(session, args, Holder::ConfigMap(name))?;
     let mut object = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
     for (key, value) in data {
         match str::from_utf8(&value) {
@@ -61,8 +61,15 @@ pub(super) fn append_hash(args: &Args, object: &mut Value) {
     object["metadata"]["name"] = format!("{name}-{}", crate::content_hash::suffix(&content)).into();
 }
 
+/// The object that gets the data, which errors name.
+#[derive(Clone, Copy)]
+pub(super) enum Holder<'a> {
+    ConfigMap(&'a str),
+    Secret,
+}
+
 /// The keys and values given with flags, in their order.
-pub(super) fn data(session: &Session, args: &Args) -> Result<Vec<(String, Vec<u8>)>, Failure> {
+pub(super) fn data(session: &Session, args: &Args, holder: Holder) -> Result<Vec<(String, Vec<u8>)>, Failure> {
     if args.has("from-env-file") && (args.has("from-file") || args.has("from-literal")) {
         return Err(Failure::message("from-env-file cannot be combined with from-file or from-literal"));
     }
@@ -73,22 +80,31 @@ pub(super) fn data(session: &Session, args: &Args) -> Result<Vec<(String, Vec<u8
         if let Some(names) = session.files.list(&path) {
             for name in names {
                 let content = read(&format!("{}/{name}", path.trim_end_matches('/')))?;
-                add(&mut data, &name, content)?;
+                add(&mut data, holder, &name, content)?;
             }
             continue;
         }
         let (key, path) = match path.split_once('=') {
+            Some((_, path)) if path.contains('=') => {
+                return Err(Failure::message("key names or file paths cannot contain '='"));
+            }
+            Some(("", path)) => return Err(Failure::message(format!("key name for file path {path} missing"))),
+            Some((key, "")) => return Err(Failure::message(format!("file path for key name {key} missing"))),
+            Some((_, path)) if session.files.list(path).is_some() => {
+                return Err(Failure::message("cannot give a key name for a directory path"));
+            }
             Some((key, path)) => (key.to_string(), path.to_string()),
             None => (path.rsplit('/').next().unwrap_or(&path).to_string(), path.clone()),
         };
-        add(&mut data, &key, read(&path)?)?;
+        add(&mut data, holder, &key, read(&path)?)?;
     }
     for path in args.list("from-env-file") {
         let text = session.files.read(&path).map_err(|why| failed(&path, why))?;
         for line in text.lines().map(str::trim_start) {
             if !line.is_empty() && !line.starts_with('#') {
                 let (key, value) = line.split_once('=').unwrap_or((line, ""));
-                add(&mut data, key, value.into())?;
+                check_variable_name(key)?;
+                add(&mut data, holder, key, value.into())?;
             }
         }
     }
@@ -96,16 +112,41 @@ pub(super) fn data(session: &Session, args: &Args) -> Result<Vec<(String, Vec<u8
         let Some((key, value)) = literal.split_once('=').filter(|(key, _)| !key.is_empty()) else {
             return Err(Failure::message(format!("invalid literal source {literal}, expected key=value")));
         };
-        add(&mut data, key, value.into())?;
+        add(&mut data, holder, key, value.into())?;
     }
     Ok(data)
 }
 
-fn add(data: &mut Vec<(String, Vec<u8>)>, key: &str, value: Vec<u8>) -> Result<(), Failure> {
-    if data.iter().any(|(known, _)| known == key) {
-        return Err(Failure::message(format!(
-            "cannot add key \"{key}\", another key by that name already exists in Data"
-        )));
+/// The strict rule, which kubectl keeps although the API server accepts more.
+pub(crate) fn check_variable_name(name: &str) -> Result<(), Failure> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+    if name.chars().all(is_allowed) && name.starts_with(|c: char| !c.is_ascii_digit()) {
+        return Ok(());
+    }
+    Err(Failure::message(format!(
+        "{} is not a valid key name: a valid environment variable name must consist of alphabetic characters, digits, \
+         '_', '-', or '.', and must not start with a digit (e.g. 'my.env-name',  or 'MY_ENV.NAME',  or 'MyEnvName1', \
+         regex used for validation is '[-._a-zA-Z][-._a-zA-Z0-9]*')",
+        quote(name)
+    )))
+}
+
+fn add(data: &mut Vec<(String, Vec<u8>)>, holder: Holder, key: &str, value: Vec<u8>) -> Result<(), Failure> {
+    let errors = manifests::names::config_key(key);
+    if !errors.is_empty() {
+        let key = quote(key);
+        return Err(Failure::Message(match holder {
+            Holder::ConfigMap(_) => format!("{key} is not a valid key name for a ConfigMap: {}", errors.join(",")),
+            Holder::Secret => format!("{key} is not valid key name for a Secret {}", errors.join(";")),
+        }));
+    }
+    if let Some((_, known)) = data.iter().find(|(known, _)| known == key) {
+        let why = "another key by that name already exists";
+        let field = if str::from_utf8(known).is_ok() { "Data" } else { "BinaryData" };
+        return Err(Failure::Message(match holder {
+            Holder::ConfigMap(name) => format!("cannot add key \"{key}\", {why} in {field} for ConfigMap \"{name}\""),
+            Holder::Secret => format!("cannot add key {key}, {why}"),
+        }));
     }
     data.push((key.into(), value));
     Ok(())

@@ -22,20 +22,16 @@ use super::replay::{Session, Step, attempt};
 use super::writing::{post, print_result};
 use super::{ApiVerb, edit, manifest, raw};
 
-pub(crate) const FLAGS: &[Flag] = &[
-    ("save-config", ' ', Takes::Bool),
-    ("validate", ' ', Takes::TextOr("strict")),
-    ("selector", 'l', Takes::Text),
-    ("edit", ' ', Takes::Bool),
-    ("raw", ' ', Takes::Text),
-];
+pub(crate) const FLAGS: &[Flag] = &[("save-config", ' ', Takes::Bool), ("validate", ' ', Takes::TextOr("strict"))];
+pub(crate) const FILE_FLAGS: &[Flag] =
+    &[("selector", 'l', Takes::Text), ("edit", ' ', Takes::Bool), ("raw", ' ', Takes::Text)];
 
 /// `kubectl create -f`
 pub(crate) fn from_files(session: &mut Session, args: &Args) -> Step<()> {
     if args.has("raw") {
         return raw::send(session, args, ApiVerb::Create);
     }
-    if !manifest::are_given(args) && !args.words.is_empty() {
+    if !args.words.is_empty() {
         return Err(args.usage(format!("Unexpected args: [{}]", args.words.join(" "))).into());
     }
     if !manifest::are_given(args) {

@@ -13,13 +13,10 @@ use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
 use super::{generated, name_argument};
 
-pub(crate) const ROLE_FLAGS: &[Flag] = &[
-    ("verb", ' ', Takes::List),
-    ("resource", ' ', Takes::List),
-    ("resource-name", ' ', Takes::Array),
-    ("non-resource-url", ' ', Takes::List),
-    ("aggregation-rule", ' ', Takes::List),
-];
+pub(crate) const ROLE_FLAGS: &[Flag] =
+    &[("verb", ' ', Takes::List), ("resource", ' ', Takes::List), ("resource-name", ' ', Takes::Array)];
+pub(crate) const CLUSTER_ROLE_FLAGS: &[Flag] =
+    &[("non-resource-url", ' ', Takes::List), ("aggregation-rule", ' ', Takes::List)];
 
 const RESOURCE_VERBS: &[&str] = &[
     "*",
@@ -67,7 +64,7 @@ fn verbs(args: &Args) -> Vec<String> {
 }
 
 /// Splits `deployments.apps/scale` into the group and the resource with its subresource.
-fn resource(spec: &str, verbs: &[String]) -> Result<(String, String), Failure> {
+fn resource(spec: &str, verbs: &[String], discovered: &[Resource]) -> Result<(String, String), Failure> {
     let (main, sub) = spec.split_once('/').map_or((spec, None), |(main, sub)| (main, Some(sub)));
     let (plural, group) = main.split_once('.').unwrap_or((main, ""));
     if plural.is_empty() {
@@ -77,7 +74,7 @@ fn resource(spec: &str, verbs: &[String]) -> Result<(String, String), Failure> {
     if plural == "*" {
         return Ok((group.into(), with_sub(plural)));
     }
-    let found = Resource::find(main).map_err(Failure::from);
+    let found = Resource::find_among(main, discovered).map_err(|unknown| Failure::Plain(unknown.to_string()));
     let (known, in_group) = match &found {
         Ok(found) => (found.plural, found.group),
         Err(_) => (plural, group),
@@ -102,7 +99,7 @@ fn resource(spec: &str, verbs: &[String]) -> Result<(String, String), Failure> {
 
 /// The rules of a role: one for each API group, and one for URLs.
 fn rules(session: &mut Session, args: &Args, verbs: &[String]) -> Step<Vec<Value>> {
-    if !args.list("resource").is_empty() {
+    if !args.list("resource").is_empty() || args.command == "kubectl create role" {
         for verb in verbs.iter().filter(|verb| !RESOURCE_VERBS.contains(&verb.as_str())) {
             session.warn(&format!("'{verb}' is not a standard resource verb"));
         }
@@ -113,7 +110,7 @@ fn rules(session: &mut Session, args: &Args, verbs: &[String]) -> Step<Vec<Value
     }
     let mut groups: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for spec in specs {
-        let (group, resource) = resource(&spec, verbs)?;
+        let (group, resource) = resource(&spec, verbs, &session.discovered)?;
         let of_group = groups.entry(group).or_default();
         if !of_group.contains(&resource) {
             of_group.push(resource);
@@ -149,10 +146,10 @@ pub(crate) fn role(session: &mut Session, args: &Args) -> Step<()> {
     if verbs.is_empty() {
         return Err(Failure::message("at least one verb must be specified").into());
     }
-    if args.list("resource").is_empty() {
+    let rules = rules(session, args, &verbs)?;
+    if rules.is_empty() {
         return Err(Failure::message("at least one resource must be specified").into());
     }
-    let rules = rules(session, args, &verbs)?;
     let object =
         json!({"apiVersion": format!("{RBAC}/v1"), "kind": "Role", "metadata": {"name": name}, "rules": rules});
     generated(session, args, &Resource::ROLES, object, "")
@@ -210,9 +207,9 @@ fn check_urls(urls: &[String], verbs: &[String]) -> Result<(), Failure> {
     Ok(())
 }
 
+pub(crate) const ROLE_BINDING_FLAGS: &[Flag] = &[("role", ' ', Takes::Text)];
 pub(crate) const BINDING_FLAGS: &[Flag] = &[
     ("clusterrole", ' ', Takes::Text),
-    ("role", ' ', Takes::Text),
     ("user", ' ', Takes::Array),
     ("group", ' ', Takes::Array),
     ("serviceaccount", ' ', Takes::Array),
@@ -272,7 +269,8 @@ mod tests {
     #[test]
     fn resources_are_looked_up() {
         let text = |spec: &str, verbs: &[&str]| {
-            resource(spec, &verbs.iter().map(|v| v.to_string()).collect::<Vec<_>>()).map_err(|failure| failure.text())
+            resource(spec, &verbs.iter().map(|v| v.to_string()).collect::<Vec<_>>(), &[])
+                .map_err(|failure| failure.text())
         };
         assert_eq!(text("deploy/scale", &["get"]), Ok(("apps".into(), "deployments/scale".into())));
         assert_eq!(text("foos", &["get"]), Err("the server doesn't have a resource type \"foos\"".into()));

@@ -11,7 +11,8 @@ use serde_json::{Value, json};
 use super::super::errors::Failure;
 use super::super::flags::{Args, Flag, Takes};
 use super::super::replay::{Session, Step};
-use super::{config, generated, name_argument};
+use super::config::{self, Holder};
+use super::{generated, name_argument};
 
 fn secret(session: &mut Session, args: &Args, kind: &str, data: Vec<(String, Vec<u8>)>) -> Step<()> {
     let mut object = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name_argument(args)?}});
@@ -25,10 +26,12 @@ fn secret(session: &mut Session, args: &Args, kind: &str, data: Vec<(String, Vec
     generated(session, args, &Resource::SECRETS, object, "failed to create secret")
 }
 
+pub(crate) const GENERIC_FLAGS: &[Flag] = &[("type", ' ', Takes::Text)];
+
 /// `kubectl create secret generic NAME`
 pub(crate) fn generic(session: &mut Session, args: &Args) -> Step<()> {
     name_argument(args)?;
-    let data = config::data(session, args)?;
+    let data = config::data(session, args, Holder::Secret)?;
     secret(session, args, args.text("type"), data)
 }
 
@@ -47,7 +50,7 @@ pub(crate) fn docker_registry(session: &mut Session, args: &Args) -> Step<()> {
     name_argument(args)?;
     let kind = "kubernetes.io/dockerconfigjson";
     if args.has("from-file") {
-        let mut data = config::data(session, args)?;
+        let mut data = config::data(session, args, Holder::Secret)?;
         if let [(key, _)] = data.as_mut_slice() {
             *key = KEY.into();
         }
@@ -84,7 +87,8 @@ pub(crate) fn tls(session: &mut Session, args: &Args) -> Step<()> {
     }
     let read = |flag: &str| {
         let path = args.text(flag);
-        session.files.read_unchanged(path).map_err(|why| Failure::message(format!("open {path}: {why}")))
+        let content = session.files.read_unchanged(path);
+        content.map_err(|why| Failure::message(format!("Cannot read file {path}, open {path}: {why}")))
     };
     let certificate = read("cert")?;
     let key = read("key")?;

@@ -11,6 +11,15 @@ fn dry_run(line: &str) -> String {
 }
 
 #[test]
+fn an_unknown_format_is_refused_before_anything_is_created() {
+    let mut server = FakeServer::default();
+    assert!(server.kubectl("create deployment web --image=nginx -o yml").stderr.contains("unable to match a printer"));
+    assert!(server.calls.is_empty());
+    let both = server.kubectl("run web --image=nginx --port=80 --expose --dry-run=client -o yaml").stdout;
+    assert!(both.contains("\n---\n---\napiVersion: v1\nkind: Pod\n"), "{both}");
+}
+
+#[test]
 fn roles_get_a_rule_for_each_group() {
     let expected = "\
 apiVersion: rbac.authorization.k8s.io/v1

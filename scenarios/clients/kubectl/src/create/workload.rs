@@ -26,11 +26,6 @@ pub(crate) fn deployment(session: &mut Session, args: &Args) -> Step<()> {
         return Err(Failure::message("cannot specify multiple --image options and command").into());
     }
     let replicas = args.int("replicas").unwrap_or(1);
-    if replicas < 0 {
-        return Err(
-            Failure::message(format!("--replicas={replicas} is invalid: must be greater than or equal to 0")).into()
-        );
-    }
     let mut containers: Vec<Value> =
         images.iter().map(|image| container(&container_name(image), image, &command)).collect();
     if let (Some(port), Some(first)) = (args.int("port").filter(|p| *p >= 0), containers.first_mut()) {

@@ -66,10 +66,22 @@ pub(crate) fn get(session: &mut Session, args: &Args) -> Step<()> {
                     of that resource (e.g. kubectl explain pods).";
         return Err(args.usage(text).into());
     }
+    let output = args.text("output");
+    if args.bool("show-labels") && !matches!(output, "" | "wide") {
+        return Err(Failure::message(format!("--show-labels option cannot be used with {output} printer")).into());
+    }
     if args.bool("watch") || args.bool("watch-only") {
         return watch::watch(session, args);
     }
+    if args.bool("output-watch-events") {
+        let text = "--output-watch-events option can only be used with --watch or --watch-only";
+        return Err(Failure::message(text).into());
+    }
     let (found, failures, single) = fetch(session, args)?;
+    let is_empty = found.iter().all(|found| found.objects.is_empty());
+    if is_empty && (single || args.bool("ignore-not-found")) {
+        return Ok(Failure::collect(failures)?);
+    }
     match Format::of_get(session, args)? {
         None => print_tables(session, args, &found, failures.is_empty())?,
         Some(format) => print_objects(session, args, &format, found, single)?,
@@ -145,6 +157,10 @@ fn wanted(session: &mut Session, args: &Args) -> Step<Wanted> {
 
 fn print_tables(session: &mut Session, args: &Args, found: &[Found], no_failure: bool) -> Step<()> {
     let several = found.iter().any(|f| found.first().is_some_and(|first| first.resource != f.resource));
+    if found.len() > 1 {
+        // kubectl looks for the field in the server's tables, and not in the objects of their rows.
+        sort::sort(args, &mut [&json!({"kind": "Table", "metadata": {"resourceVersion": ""}})])?;
+    }
     let mut printed = false;
     let mut rest = found;
     while let Some(first) = rest.first() {
@@ -152,10 +168,10 @@ fn print_tables(session: &mut Session, args: &Args, found: &[Found], no_failure:
         let (group, next) = rest.split_at(count);
         rest = next;
         let mut objects: Vec<&Value> = group.iter().flat_map(|f| &f.objects).collect();
-        if objects.is_empty() {
+        // kubectl drops the error of a table that it cannot sort, and prints none of its rows.
+        if objects.is_empty() || (objects.len() > 1 && sort::sort(args, &mut objects).is_err()) {
             continue;
         }
-        sort::sort(args, &mut objects)?;
         let mut table = Table::new(&first.resource, Options::of(args, several || args.bool("show-kind")));
         table.note_ages(session, &objects, None);
         let text = table.print(&objects, None, session.now());

@@ -3,17 +3,16 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/printers/{name,yaml,json}.go,
 //! staging/src/k8s.io/cli-runtime/pkg/genericclioptions/{print,template,jsonpath}_flags.go,
 //! staging/src/k8s.io/kubectl/pkg/cmd/get/{customcolumn,customcolumn_flags,get_flags}.go.
-//! Left out, with an error: kyaml.
 
 use api::json::{go_syntax, go_text, list, name, text};
 use api::jsonpath::{self, Template};
 use api::resources::Resource;
 use api::size::Allowance;
-use api::yaml_out;
+use api::yaml_out::{self, KeyOrder};
 use serde_json::{Value, json};
 
 use super::super::errors::Failure;
-use super::super::flags::Args;
+use super::super::flags::{Args, DryRun};
 use super::super::go_template;
 use super::super::replay::Session;
 use super::super::tabwriter::Columns;
@@ -22,7 +21,8 @@ use crate::ReadingKind;
 #[derive(Clone, Debug)]
 pub(crate) enum Format {
     Yaml,
-    Json,
+    Json(Held),
+    Kyaml(Held),
     Name,
     JsonPath(Template),
     JsonPathAsJson(Template),
@@ -32,6 +32,32 @@ pub(crate) enum Format {
         columns: Vec<(String, Template)>,
         no_headers: bool,
     },
+}
+
+/// How a command holds the objects that it prints, which decides the order of their keys.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Held {
+    Maps,
+    Structs,
+}
+
+impl Held {
+    fn by(args: &Args) -> Held {
+        let words: Vec<&str> = args.command.split(' ').skip(1).collect();
+        match words[..] {
+            ["taint"] if args.dry_run() == Ok(DryRun::Client) => Held::Maps,
+            ["create" | "set" | "rollout" | "auth" | "cluster-info", _, ..]
+            | ["run" | "expose" | "autoscale" | "taint" | "events"] => Held::Structs,
+            _ => Held::Maps,
+        }
+    }
+
+    fn order(self, object: &Value) -> KeyOrder {
+        match self {
+            Held::Maps => KeyOrder::SORTED,
+            Held::Structs => KeyOrder::of_struct(object),
+        }
+    }
 }
 
 const GENERIC: &str =
@@ -82,16 +108,16 @@ impl Format {
         };
         match format.to_lowercase().as_str() {
             "yaml" => Ok(Some(Format::Yaml)),
-            "json" => Ok(Some(Format::Json)),
+            "json" => Ok(Some(Format::Json(Held::by(args)))),
             "name" => Ok(Some(Format::Name)),
-            "kyaml" => Err(Failure::not_simulated("output format kyaml is not simulated")),
+            "kyaml" => Ok(Some(Format::Kyaml(Held::by(args)))),
             "jsonpath" | "jsonpath-file" => path(Format::JsonPath),
             "jsonpath-as-json" => path(Format::JsonPathAsJson),
             "go-template" | "template" | "go-template-file" | "templatefile" => {
                 let text = template()?;
                 let parsed = go_template::Template::read(&text);
                 parsed.map(|parsed| Some(Format::GoTemplate(parsed))).map_err(|reason| {
-                    reason.into_failure(|why| format!("error parsing template {text}, template: output:1: {why}\n"))
+                    reason.into_failure(|why| format!("error parsing template {text}, template: output:1: {why}"))
                 })
             }
             _ => Ok(None),
@@ -100,7 +126,8 @@ impl Format {
 
     /// Reports the resource versions that a template prints. Without its key, a version looks like any other number.
     pub fn note_versions(&self, session: &mut Session, object: &Value) {
-        if !session.process().program.reports_readings || matches!(self, Format::Yaml | Format::Json | Format::Name) {
+        let is_template = !matches!(self, Format::Yaml | Format::Json(_) | Format::Kyaml(_) | Format::Name);
+        if !session.process().program.reports_readings || !is_template {
             return;
         }
         if is_list(object) {
@@ -127,8 +154,9 @@ impl Format {
     /// Formats an object or a List.
     pub fn print(&self, object: &Value, managed_fields: bool) -> Result<String, Failure> {
         Ok(match self {
-            Format::Yaml => print(object, "yaml", managed_fields),
-            Format::Json => print(object, "json", managed_fields),
+            Format::Yaml => yaml_out::yaml(&shown(object, managed_fields)),
+            Format::Json(held) => yaml_out::json_in_order(&shown(object, managed_fields), held.order(object)),
+            Format::Kyaml(held) => api::kyaml::document(&shown(object, managed_fields), held.order(object)),
             Format::Name if is_list(object) => {
                 list(object, "/items").iter().map(|item| full_name(item) + "\n").collect()
             }
@@ -195,13 +223,12 @@ fn rows(
     Ok(Columns::default().lay_out(&rows))
 }
 
-/// Formats an object or a List as YAML or JSON.
-pub(crate) fn print(object: &Value, format: &str, managed_fields: bool) -> String {
+fn shown(object: &Value, managed_fields: bool) -> Value {
     let mut object = object.clone();
     if !managed_fields {
         hide_managed_fields(&mut object);
     }
-    if format == "json" { yaml_out::json(&object) } else { yaml_out::yaml(&object) }
+    object
 }
 
 fn hide_managed_fields(object: &mut Value) {
@@ -247,7 +274,7 @@ fn custom_columns(session: &Session, args: &Args, output: &str) -> Result<Option
     if format == "custom-columns-file" {
         let content = session.files.read(spec);
         let content =
-            content.map_err(|why| Failure::message(format!("error reading template {spec}, open {spec}: {why}\n")))?;
+            content.map_err(|why| Failure::message(format!("error reading template {spec}, open {spec}: {why}")))?;
         return columns_of_file(&content).map(Some);
     }
     let column = |column: &str| match column.split_once(':') {
@@ -292,6 +319,17 @@ mod tests {
             "status": {"podIPs": [{"ip": "10.1.0.2"}], "nominatedNodeName": null}});
         server.objects.insert("pods/default/web".into(), pod);
         server
+    }
+
+    /// The field `prefix` is declared before the sources, whose `name` is inlined.
+    #[test]
+    fn generated_objects_have_the_order_of_their_structs() {
+        let source = json!({"configMapRef": {"optional": true, "name": "a"}, "prefix": "&"});
+        let sources = json!({"spec": {"containers": [{"envFrom": [source]}]}});
+        let json = server().kubectl(&format!("run x --image=nginx --dry-run=client -o json --overrides={sources}"));
+        let json: String = json.stdout.split_whitespace().collect();
+        assert!(json.starts_with(r#"{"kind":"Pod","apiVersion":"v1","metadata":{"name":"x","labels""#), "{json}");
+        assert!(json.contains(r#"{"prefix":"\u0026","configMapRef":{"name":"a","optional":true}}"#), "{json}");
     }
 
     #[test]

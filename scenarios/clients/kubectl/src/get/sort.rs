@@ -19,9 +19,8 @@ pub(crate) fn sort(args: &Args, objects: &mut [&Value]) -> Result<(), Failure> {
         keyed.push((values.first().copied(), object));
     }
     if !keyed.is_empty() && keyed.iter().all(|(key, _)| key.is_none()) {
-        return Err(Failure::message(format!(
-            "couldn't find any field with path \"{{{field}}}\" in the list of objects"
-        )));
+        let path = go::strconv::quote(template.source());
+        return Err(Failure::message(format!("couldn't find any field with path {path} in the list of objects")));
     }
     go_sort::sort(&mut keyed, |(a, _), (b, _)| match (a, b) {
         (None, _) => true,

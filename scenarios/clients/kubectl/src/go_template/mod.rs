@@ -2,7 +2,7 @@
 //!
 //! Models: Go text/template as staging/src/k8s.io/cli-runtime/pkg/printers/template.go of kubernetes v1.36.2 uses it:
 //! numbers are floats, a missing field prints `<no value>`.
-//! Left out, with an error: define, template, block, break, continue, html and js escaping.
+//! Left out, with an error: define, template, block, break, continue, call, slice, and the escaping functions.
 //! Left out, not visible in a run: methods (JSON values have none).
 
 mod parse;
@@ -252,10 +252,7 @@ fn function(name: &str, values: &[&Value], allowance: &mut Allowance<'_>) -> Res
             let bytes = BASE64_STANDARD.decode(text).map_err(|_| "illegal base64 data")?;
             Value::String(String::from_utf8_lossy(&bytes).into_owned())
         }
-        missing @ ("break" | "continue" | "html" | "js") => {
-            return Err(Reason::NotSimulated(format!("{missing} is not simulated")));
-        }
-        other => return Err(format!("function \"{other}\" not defined").into()),
+        missing => return Err(Reason::NotSimulated(format!("{missing} is not simulated"))),
     };
     Ok(value)
 }

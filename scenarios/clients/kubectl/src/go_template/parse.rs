@@ -271,6 +271,10 @@ fn path(text: &str) -> Vec<String> {
     text.split('.').filter(|part| !part.is_empty()).map(str::to_string).collect()
 }
 
+/// Those of Go and of kubectl, and the keywords of loops.
+const FUNCTIONS: &str = "and base64decode break call continue eq exists ge gt html index js le len lt ne not or print \
+                         printf println slice urlquery";
+
 fn argument(word: &str) -> Result<Argument, Reason> {
     let constant = |value: Value| Ok(Argument::Constant(value));
     match word {
@@ -291,6 +295,7 @@ fn argument(word: &str) -> Result<Argument, Reason> {
             let number = serde_json::from_str::<Value>(word.trim_start_matches('+'));
             constant(number.map_err(|_| format!("bad number syntax: \"{word}\""))?)
         }
-        _ => Ok(Argument::Function(word.into())),
+        _ if FUNCTIONS.split(' ').any(|name| name == word) => Ok(Argument::Function(word.into())),
+        _ => Err(format!("function \"{word}\" not defined").into()),
     }
 }

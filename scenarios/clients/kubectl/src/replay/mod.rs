@@ -58,6 +58,8 @@ pub(crate) struct Session<'a, 'f> {
     pub eviction_order: crate::EvictionOrder,
     /// The exit code after an error.
     pub error_code: i32,
+    /// Whether a changed object has been printed, from which the next one must be separated.
+    pub has_printed_object: bool,
     /// Number of random suffixes so far.
     suffixes: u64,
     /// Warnings of the server that have been printed; kubectl prints each once.
@@ -82,6 +84,7 @@ impl<'a, 'f> Session<'a, 'f> {
             kubeconfigs,
             eviction_order,
             error_code: 1,
+            has_printed_object: false,
             suffixes: 0,
             warned: Vec::new(),
         }

@@ -1,9 +1,13 @@
 //! `kubectl set env`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/set/set_env.go, env/{env_parse,env_resolve}.go.
-//! Left out, with an error: --resolve.
+//! Left out, with an error: --resolve for fields and resources.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::json::{list, name, pairs, present, text};
+use api::resources::Resource;
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
 
 use super::super::errors::Failure;
@@ -12,6 +16,7 @@ use super::super::manifest;
 use super::super::replay::{Session, Step, attempt};
 use super::{Change, containers, pod_spec_of, send};
 use crate::builder::{infos, targets};
+use crate::create::config::check_variable_name;
 use crate::info::Info;
 
 pub(crate) const FLAGS: &[Flag] = &[
@@ -32,9 +37,6 @@ struct Changes {
 }
 
 pub(crate) fn set_env(session: &mut Session, args: &Args) -> Step<()> {
-    if args.bool("resolve") {
-        return Err(Failure::not_simulated("set env --resolve is not simulated").into());
-    }
     let (resources, words) = split(args)?;
     if resources.is_empty() && !manifest::are_given(args) {
         return Err(Failure::message(
@@ -80,7 +82,7 @@ fn split(args: &Args) -> Result<(Vec<String>, Vec<String>), Failure> {
         } else if changes.is_empty() {
             resources.push(word.clone());
         } else {
-            let text = format!("all resources must be specified before environment changes: {word}");
+            let text = format!("all resources must be specified before environment changes: {}", args.words.join(" "));
             return Err(Failure::Message(text));
         }
     }
@@ -96,18 +98,17 @@ fn parse(session: &Session, words: &[String]) -> Result<Changes, Failure> {
                 changes.set.push(json!({"name": key, "value": value}));
             }
         } else if let Some((key, value)) = word.split_once('=') {
-            if key.is_empty() {
-                return Err(Failure::message(format!("invalid environment: {word}")));
-            }
+            check_variable_name(key)?;
             changes.set.push(json!({"name": key, "value": value}));
         } else if let Some(key) = word.strip_suffix('-') {
             changes.remove.push(key.into());
         } else {
-            return Err(Failure::message(format!("unknown environment: {word}")));
+            return Err(Failure::message(format!("unknown environment variable: {word}")));
         }
     }
-    if let Some(both) = changes.remove.iter().find(|key| changes.set.iter().any(|v| text(v, "/name") == *key)) {
-        return Err(Failure::message(format!("can not both modify and remove an environment variable: {both}")));
+    if changes.remove.iter().any(|key| changes.set.iter().any(|v| text(v, "/name") == *key)) {
+        let text = "can not both modify and remove the same environment variable in the same command";
+        return Err(Failure::message(text));
     }
     Ok(changes)
 }
@@ -129,6 +130,9 @@ fn variables_from(session: &mut Session, args: &Args, from: &str) -> Step<Vec<Va
             if keys.is_empty() || keys.iter().any(|wanted| wanted == key) {
                 let variable: String =
                     key.chars().map(|c| if c.is_ascii_alphanumeric() { c.to_ascii_uppercase() } else { '_' }).collect();
+                if variable != key {
+                    session.warn(&format!("key {key} transferred to {variable}"));
+                }
                 variables.push(json!({"name": variable, "valueFrom": {reference: {"key": key, "name": name(object)}}}));
             }
         }
@@ -143,17 +147,19 @@ fn set_one(session: &mut Session, args: &Args, info: &Info, changes: &Changes, d
     if found.is_empty() {
         let kind = info.resource.kind;
         let name = &info.name;
-        session.error_line(&format!("warning: {kind}/{name} does not have any containers matching \"{pattern}\""));
+        session.warn(&format!("{kind}/{name} does not have any containers matching \"{pattern}\""));
     }
-    let mut listing = String::new();
     for container in found {
         let old = list(container, "/env").to_vec();
         if !args.bool_or("overwrite", true) {
             check_overwrites(info, &old, &changes.set)?;
         }
         let new = updated(&old, changes);
-        listing.push_str(&format!("# {} {}, container {}\n", info.resource.kind, info.name, text(container, "/name")));
-        new.iter().for_each(|variable| listing.push_str(&shown(variable)));
+        if args.bool("list") {
+            let name = text(container, "/name");
+            session.print_line(&format!("# {} {}, container {name}", info.resource.kind, info.name));
+            print_variables(session, args, &new)?;
+        }
         if let Some(container) = container.as_object_mut() {
             if new.is_empty() {
                 container.remove("env");
@@ -163,7 +169,6 @@ fn set_one(session: &mut Session, args: &Args, info: &Info, changes: &Changes, d
         }
     }
     if args.bool("list") {
-        session.print(&listing);
         return Ok(());
     }
     let change = Change { outcome: "env updated", refused: "failed to patch env update to pod template:" };
@@ -203,6 +208,46 @@ fn updated(old: &[Value], changes: &Changes) -> Vec<Value> {
         }
     }
     out
+}
+
+fn print_variables(session: &mut Session, args: &Args, variables: &[Value]) -> Step<()> {
+    let mut unresolved: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
+    for variable in variables {
+        let name = text(variable, "/name");
+        let mut line = shown(variable);
+        if args.bool("resolve") && present(variable, "/valueFrom") {
+            match attempt(resolve(session, &variable["valueFrom"]))? {
+                Ok(value) => line = format!("{name}={value}\n"),
+                Err(failure @ Failure::NotSimulated(_)) => return Err(failure.into()),
+                Err(failure) => unresolved.entry(failure.text()).or_default().extend([name]),
+            }
+        }
+        session.print(&line);
+    }
+    let errors: BTreeSet<(String, String)> =
+        unresolved.into_iter().map(|(why, names)| (Vec::from_iter(names).join(", "), why)).collect();
+    for (names, why) in errors {
+        session.error_line(&format!("error retrieving reference for {names}: {why}"));
+    }
+    Ok(())
+}
+
+fn resolve(session: &mut Session, source: &Value) -> Step<String> {
+    let (resource, called, reference) = match (source.get("secretKeyRef"), source.get("configMapKeyRef")) {
+        (Some(reference), _) => (Resource::SECRETS, "secret", reference),
+        (_, Some(reference)) => (Resource::CONFIGMAPS, "config map", reference),
+        _ => return Err(Failure::not_simulated("set env --resolve is not simulated for fields").into()),
+    };
+    let name = text(reference, "/name");
+    let key = text(reference, "/key");
+    let namespace = session.globals.namespace().to_string();
+    let Some(value) = session.get(&resource, Some(&namespace), name)?["data"][key].as_str() else {
+        return Err(Failure::message(format!("key {key} not found in {called} {name}")).into());
+    };
+    Ok(match BASE64_STANDARD.decode(value) {
+        Ok(bytes) if resource == Resource::SECRETS => String::from_utf8_lossy(&bytes).into_owned(),
+        _ => value.to_owned(),
+    })
 }
 
 fn shown(variable: &Value) -> String {

@@ -15,7 +15,10 @@ use crate::info::Info;
 pub(crate) fn set_image(session: &mut Session, args: &Args) -> Step<()> {
     let (resources, images) = split(args)?;
     let dry_run = args.dry_run()?;
-    let (infos, mut failures) = infos(session, args, &resources)?;
+    let (infos, failures) = infos(session, args, &resources)?;
+    Failure::collect(failures)?;
+    validate(args, &resources, &images)?;
+    let mut failures = Vec::new();
     for info in &infos {
         if let Err(failure) = attempt(set_one(session, args, info, &images, dry_run))? {
             failures.push(failure);
@@ -36,15 +39,18 @@ fn split(args: &Args) -> Result<(Vec<String>, Vec<Pair>), Failure> {
             Some((container, image)) if !container.is_empty() => {
                 images.push((container.to_string(), image.to_string()))
             }
-            Some(_) => return Err(Failure::message(format!("invalid image pair: {word}"))),
-            None if images.is_empty() => resources.push(word.clone()),
-            None => {
+            _ if images.is_empty() => resources.push(word.clone()),
+            _ => {
                 return Err(Failure::message(
                     "all resources must be specified before image changes: ".to_string() + word.as_str(),
                 ));
             }
         }
     }
+    Ok((resources, images))
+}
+
+fn validate(args: &Args, resources: &[String], images: &[Pair]) -> Result<(), Failure> {
     let mut failures = Vec::new();
     if args.bool("all") && !args.text("selector").is_empty() {
         failures.push(Failure::message("cannot set --all and --selector at the same time"));
@@ -61,8 +67,7 @@ fn split(args: &Args) -> Result<(Vec<String>, Vec<Pair>), Failure> {
             "all containers are already specified by *, but saw more than one container_name=container_image pairs",
         ));
     }
-    Failure::collect(failures)?;
-    Ok((resources, images))
+    Failure::collect(failures)
 }
 
 fn set_one(session: &mut Session, args: &Args, info: &Info, images: &[Pair], dry_run: DryRun) -> Step<()> {

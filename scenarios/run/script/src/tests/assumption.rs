@@ -185,7 +185,7 @@ fn demand_and_usage() {
         "kubectl(\"autoscale deployment web --max=3\"); run_for(\"9s\"); traffic(\"service/web\", #{ rps: 2 });";
     let known = scaled.replace("rps: 2", "rps: 2, cpu: \"1ms\"");
     let client = "kubectl(\"run client --image=busybox -- sh -c 'wget -q -O- web; sleep 99'\");";
-    let probed = r#"kubectl("patch deployment web -p '{spec: {template: {spec: {containers: [{name: nginx, livenessProbe: {httpGet: {port: 80}}}]}}}}'");"#;
+    let probed = r#"kubectl("patch deployment web -p 'spec: {template: {spec: {containers: [{name: nginx, livenessProbe: {httpGet: {port: 80}}}]}}}'");"#;
     let demand = |amount: &str| format!("demand(\"deployment/web\", #{{ {amount} }}); run_for(\"1m\");");
     for (text, expected) in [
         (format!("{limit}{}", demand("cpu: \"300m\"")), ""),
