@@ -214,7 +214,7 @@ impl PodWorker {
         self.syncs.fail(SyncError::Other);
         if is_new {
             self.resize_event(("ResizeError", "error"), (&allocated, generation), Some(&error), ctx);
-            self.status.resize.clone_from(&self.resize);
+            self.status.set_resize(self.resize.clone());
             self.report_soon(ctx);
         }
     }
@@ -260,7 +260,7 @@ impl PodWorker {
 /// Puts the resize of a cached status in the status for the pod `stored`, whose spec may be newer than the sync.
 pub(super) fn show(cached: &CachedStatus, status: &mut PodStatus, stored: &Pod) {
     status.conditions.retain(|condition| !matches!(&*condition.kind, RESIZE_PENDING | RESIZE_IN_PROGRESS));
-    let Some(resize) = &cached.resize else {
+    let Some(resize) = cached.resize() else {
         if cached.generation < stored.meta.generation {
             status.sizes.clone_from(&stored.status.sizes);
         }

@@ -6,7 +6,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use super::state::{CachedStatus, KILLED, PodWorker, Progress, Run, Stage};
+use super::state::{CachedStatus, Extras, KILLED, PodWorker, Progress, Run, Stage};
 use super::{Context, phase, pod_of, resize, static_pods};
 use kernel::Instant;
 use objects::text::common;
@@ -46,12 +46,11 @@ pub(super) fn generate(worker: &PodWorker, node_ip: Ipv4Addr) -> CachedStatus {
         phase: phase::of(worker),
         init_containers: share(0..first_regular, &worker.status.init_containers),
         containers: share(first_regular..first_ephemeral, &worker.status.containers),
-        ephemeral_containers: (!ephemeral.is_empty()).then(|| statuses(worker, ephemeral)),
         // The node's address is known before there is a sandbox.
         ip: worker.ip.or((pod.spec.api.host_network == Some(true)).then_some(node_ip)),
         has_sandbox: worker.sandbox,
         restarts_all: worker.restarts_all(),
-        resize: worker.resize.clone(),
+        extras: Extras::of((!ephemeral.is_empty()).then(|| statuses(worker, ephemeral)), worker.resize.clone()),
         generation: pod.meta.generation,
         progress: if worker.stage == Stage::Terminated { Progress::Terminated } else { Progress::MayRun },
     }
@@ -119,7 +118,7 @@ pub(super) fn publish(worker: &PodWorker, cached: &CachedStatus, stored: &Pod, c
         start_time: worker.admitted,
         init_containers: cached.init_containers.clone(),
         containers: cached.containers.clone(),
-        ephemeral_containers: cached.ephemeral_containers.clone(),
+        ephemeral_containers: cached.ephemeral_containers(),
         observed_generation: cached.generation,
         nominated: None,
         sizes: None,

@@ -218,7 +218,7 @@ impl HasLists for EndpointSlice {
         EndpointSlice {
             address_type: lists.address_type.clone(),
             ports: lists.ports.clone(),
-            endpoints: unless_empty(lists.endpoints.whole()),
+            endpoints: Some(lists.endpoints.whole()),
             ..EndpointSlice::default()
         }
     }

@@ -113,7 +113,7 @@ fn always_written(kind: Kind, content: &mut Map<String, Value>) {
         }
         Kind::EndpointSlice => {
             for field in ["endpoints", "ports"] {
-                if !content.contains_key(field) {
+                if content.get(field).and_then(Value::as_array).is_none_or(Vec::is_empty) {
                     content.insert(field.into(), Value::Null);
                 }
             }

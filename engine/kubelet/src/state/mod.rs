@@ -31,6 +31,6 @@ pub(crate) use self::prober::Prober;
 pub(crate) use self::probes::{Health, HealthOverride, Probes};
 pub(crate) use self::pull_secrets::{AuthError, Credential, PullSecrets};
 pub(crate) use self::resize::Resize;
-pub(crate) use self::status::{CachedStatus, Progress, Reporting};
+pub(crate) use self::status::{CachedStatus, Extras, Progress, Reporting};
 pub(crate) use self::sync::{Action, ActiveSync, KillReason, Pull, Step, SyncError, Syncs, Work};
 pub(crate) use self::volumes::{GrowingVolume, Mounting};

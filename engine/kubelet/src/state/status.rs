@@ -15,13 +15,25 @@ pub(crate) struct CachedStatus {
     pub(crate) phase: Phase,
     pub(crate) init_containers: Arc<[ContainerStatus]>,
     pub(crate) containers: Arc<[ContainerStatus]>,
-    pub(crate) ephemeral_containers: Option<Arc<[ContainerStatus]>>,
     pub(crate) ip: Option<Ipv4Addr>,
     pub(crate) has_sandbox: bool,
     pub(crate) restarts_all: bool,
-    pub(crate) resize: Option<Box<Resize>>,
+    pub(crate) extras: Option<Box<Extras>>,
     pub(crate) generation: i64,
     pub(crate) progress: Progress,
+}
+
+/// The parts of a status that few pods have. They are boxed, because each pod has a worker with a cached status.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Extras {
+    ephemeral_containers: Option<Arc<[ContainerStatus]>>,
+    resize: Option<Box<Resize>>,
+}
+
+impl Extras {
+    pub(crate) fn of(ephemeral: Option<Arc<[ContainerStatus]>>, resize: Option<Box<Resize>>) -> Option<Box<Self>> {
+        (ephemeral.is_some() || resize.is_some()).then(|| Box::new(Extras { ephemeral_containers: ephemeral, resize }))
+    }
 }
 
 /// How far the end of a pod had come when its status was generated.
@@ -41,14 +53,25 @@ impl CachedStatus {
             phase: pod.status.phase,
             init_containers: pod.status.init_containers.clone(),
             containers: pod.status.containers.clone(),
-            ephemeral_containers: pod.status.ephemeral_containers.clone(),
             ip: pod.status.pod_ip,
             has_sandbox: false,
             restarts_all: false,
-            resize: Resize::unfinished(pod),
+            extras: Extras::of(pod.status.ephemeral_containers.clone(), Resize::unfinished(pod)),
             generation: pod.meta.generation,
             progress: Progress::MayRun,
         }
+    }
+
+    pub(crate) fn ephemeral_containers(&self) -> Option<Arc<[ContainerStatus]>> {
+        self.extras.as_ref()?.ephemeral_containers.clone()
+    }
+
+    pub(crate) fn resize(&self) -> Option<&Resize> {
+        self.extras.as_ref()?.resize.as_deref()
+    }
+
+    pub(crate) fn set_resize(&mut self, resize: Option<Box<Resize>>) {
+        self.extras = Extras::of(self.ephemeral_containers(), resize);
     }
 }
 

@@ -1,6 +1,6 @@
 //! What happened to a run of kubectl, as values. Rules read these, and never what kubectl has printed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kubectl::{Answer, ApiCall, ApiVerb, KubectlError, UndrainedNode};
 use serde::Deserialize;
@@ -50,6 +50,8 @@ pub struct CommandReport {
     pub changes: Option<Vec<ObjectChange>>,
     /// The resource versions of the objects that it has read.
     read_versions: BTreeSet<String>,
+    /// The replicas of those objects, by UID.
+    read_replicas: BTreeMap<String, u64>,
     has_removed_object: bool,
 }
 
@@ -143,6 +145,9 @@ impl CommandReport {
     fn note_read(&mut self, call: &ApiCall, body: &Value) {
         for object in body["items"].as_array().map_or(std::slice::from_ref(body), Vec::as_slice) {
             self.read_versions.extend(object["metadata"]["resourceVersion"].as_str().map(str::to_owned));
+            if let Some((uid, replicas)) = object["metadata"]["uid"].as_str().zip(object["spec"]["replicas"].as_u64()) {
+                self.read_replicas.insert(uid.to_owned(), replicas);
+            }
         }
         let is_empty = ["items", "rows"].iter().all(|list| body[list][0].is_null());
         if call.verb == ApiVerb::List && call.label_selector.is_some() && is_empty {
@@ -161,6 +166,11 @@ impl CommandReport {
         if !removes_object(call) && version.is_some_and(|version| self.read_versions.contains(version)) {
             return;
         }
+        // A scale to the same number gets a new version too, because it changes the managers. A Scale omits a zero.
+        let before = body["metadata"]["uid"].as_str().and_then(|uid| self.read_replicas.get(uid));
+        if body["kind"] == "Scale" && before == Some(&body["spec"]["replicas"].as_u64().unwrap_or(0)) {
+            return;
+        }
         self.has_changed_object = true;
         if let Some(changes) = &mut self.changes {
             changes.extend(read_change(call, body));
@@ -176,6 +186,7 @@ impl CommandReport {
     pub fn note_exit(&mut self, code: i32, errors: Vec<KubectlError>) {
         self.errors = errors;
         self.read_versions = BTreeSet::new();
+        self.read_replicas = BTreeMap::new();
         if code == 0 {
             self.refusals = Vec::new();
         }

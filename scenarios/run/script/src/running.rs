@@ -33,10 +33,10 @@ use crate::outline::Outline;
 use crate::page::{self, Checkpoints, PageRun};
 use crate::parsed::Parsed;
 use crate::plans::{Globals, Plans};
+use crate::reading::outputs;
 use crate::script::Script;
 use crate::typed::Typed;
 use crate::values::{Cluster, Handle};
-use crate::reading::outputs;
 use crate::{project, standing, words};
 
 /// What a run has produced.
