@@ -30,6 +30,8 @@ fn the_title_is_the_heading_the_mark_the_comment_or_the_name() {
     for (file, text, flags, title) in [
         ("shop.rhai", WEB.to_owned(), &[][..], "shop"),
         ("a.rhai", format!("{WEB}{SCALE}"), &[], "more"),
+        ("a.rhai", format!("// One pod more\n{WEB}{SCALE}"), &[], "One pod more"),
+        ("a.rhai", format!("// One pod more\n{WEB}{SCALE}"), &["--from", "more"], "more"),
         ("a.rhai", both.clone(), &[], "Pods come and go"),
         ("a.rhai", both.clone(), &["--kind", "cluster"], "Pods come and go"),
         ("a.rhai", both.clone(), &["--from", "update"], "update"),

@@ -53,11 +53,10 @@ impl Frame {
         let first = if given.0 { asked.0 } else { find_start(facts, asked).clamp(asked.0, asked.1 - 1) };
         let (start, end) = add_margins(facts, (first, asked.1), asked.1);
         let shown = (start.max(asked.0), if given.1 { asked.1 } else { end });
-        Frame {
-            own: (first, shown.1),
-            mark: find_only_mark(facts, given.0.then_some(first), asked.1),
-            ..Frame::exactly(shown)
-        }
+        // A mark names a step, and the first comment names the whole run.
+        let has_title = given == (false, false) && facts.account.details.has_own_title;
+        let mark = if has_title { None } else { find_only_mark(facts, given.0.then_some(first), asked.1) };
+        Frame { own: (first, shown.1), mark, ..Frame::exactly(shown) }
     }
 
     pub fn of_section(facts: &Facts, asked: Period) -> Frame {

@@ -13,6 +13,9 @@ pub struct Details {
     /// A lesson's first heading, a script's first comment, or the name of the file. Older runs have none.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub title: String,
+    /// Whether the author has written that title.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_own_title: bool,
     pub pods: Vec<Pod>,
     /// By node: its rules show the endpoints as they were at this instant. `None`: no longer known.
     pub rules: BTreeMap<String, Steps<Option<Nanos>>>,

@@ -260,7 +260,9 @@ pub(crate) fn prepare(
     } else {
         borrow(host).page = None;
     }
-    borrow(host).title = crate::title::find_title(script, compiled.as_ref().map(|compiled| &compiled.page.steps[..]));
+    let title = crate::title::find_title(script, compiled.as_ref().map(|compiled| &compiled.page.steps[..]));
+    borrow(host).has_own_title = title != script.stem();
+    borrow(host).title = title;
     borrow(host).project = Some(project);
 
     let parse = || Parsed::with(engine, script, source, &imports::lock(texts), &VOCABULARY);

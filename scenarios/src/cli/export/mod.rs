@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use artifacts::lesson::{Lesson, LessonError};
+use artifacts::lesson::{Lesson, LessonError, Part};
 use artifacts::stored::Stored;
 use artifacts::writer::Batch;
 use clap::{Args, ValueEnum};
@@ -149,9 +149,15 @@ fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, CommandError
     finished.map(|()| files).map_err(|error| problem.unwrap_or_else(|| error.into()))
 }
 
+/// A page with a figure of its own gets no charts of the whole run.
+fn list_run_charts(run: &Stored) -> Result<&'static [(&'static str, &'static str)], CommandError> {
+    let has_figure = Lesson::stored(run)?.parts.iter().any(|part| matches!(part, Part::Chart { .. }));
+    Ok(if has_figure { &[] } else { &CHARTS })
+}
+
 /// The run as Markdown, and the author's pictures.
 fn markdown_page(run: &Stored, path: &Path) -> Result<(String, Files), CommandError> {
-    let pictures = CHARTS.iter().filter(|(file, _)| run.folder().join(file).is_file());
+    let pictures = list_run_charts(run)?.iter().filter(|(file, _)| run.folder().join(file).is_file());
     let pictures = pictures.map(|(file, text)| Picture { path: link(run, path, file), text: (*text).into() });
     let pictures: Vec<Picture> = pictures.collect();
     let mut figures = PageFigures::read(run)?;
@@ -261,7 +267,7 @@ fn chart_copies(run: &Stored, page: &Path) -> Result<Files, CommandError> {
     let mut copied = Vec::new();
     let own = transcript(run)?.into_iter().filter(|piece| piece.kind == Kind::Chart).map(|piece| piece.text);
     let own: BTreeSet<String> = own.collect();
-    for file in CHARTS.iter().map(|(file, _)| *file).chain(own.iter().map(String::as_str)) {
+    for file in list_run_charts(run)?.iter().map(|(file, _)| *file).chain(own.iter().map(String::as_str)) {
         let Ok(chart) = artifacts::files::bytes_in(run.folder(), file) else { continue };
         copied.push((link(run, page, file), chart));
     }

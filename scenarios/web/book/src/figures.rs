@@ -62,7 +62,7 @@ const VARIANTS: [(&str, &str, Size, bool); 4] = [
     ("", "", Size::Page, false),
 ];
 
-/// The figures of those sections that ask for no chart themselves. `charts` are of one `cluster` of the run.
+/// The summary and the default picture of each section. `charts` are of one `cluster` of the run.
 pub fn figures(
     lesson: &Lesson,
     charts: &DefaultPictures<'_>,
@@ -72,10 +72,9 @@ pub fn figures(
     let looks = VARIANTS.map(|(_, _, size, is_dark)| (size, if is_dark { theme.darkened() } else { theme.clone() }));
     let mut figures = Vec::new();
     for (place, section) in sections(lesson).into_iter().enumerate() {
-        let has_own = section.has_own_figure(lesson);
         let in_fork = section.in_fork.filter(|(number, _)| Some(*number) == cluster.fork).map(|(_, time)| time);
         let time = if cluster.fork.is_some() { in_fork } else { section.time };
-        let Some(time) = time.filter(|_| !has_own).and_then(|time| cluster.cut_section(&time)) else { continue };
+        let Some(time) = time.and_then(|time| cluster.cut_section(&time)) else { continue };
         let scenes = charts.draw_section((time.start, time.end), section.title, section.picture, &looks);
         let summary = charts.summarize_section(time.start, time.end);
         let mut figure = Figure { section: place, summary, text: String::new(), variants: Vec::new() };
@@ -101,7 +100,7 @@ pub fn add_rule_pictures(
     let mut parts = Vec::new();
     for (number, section) in sections(lesson).into_iter().enumerate() {
         parts.extend_from_slice(&lesson.parts[section.parts.clone()]);
-        if section.picture == PictureRule::Auto || section.has_own_figure(lesson) {
+        if section.picture == PictureRule::Auto {
             continue;
         }
         let Some(time) = section.time else { continue };

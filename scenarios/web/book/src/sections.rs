@@ -17,14 +17,8 @@ pub(crate) struct Section<'a> {
     pub time: Option<Range<u64>>,
     /// In place of that, if it ran in a copy of the cluster: the number of the copy, and the time there.
     pub in_fork: Option<(usize, Range<u64>)>,
+    /// What is drawn for it besides the author's figures.
     pub picture: PictureRule,
-}
-
-impl Section<'_> {
-    /// Whether the author has drawn a figure in it, which takes the place of the section's picture.
-    pub fn has_own_figure(&self, lesson: &Lesson) -> bool {
-        lesson.parts[self.parts.clone()].iter().any(|part| matches!(part, Part::Chart { .. }))
-    }
 }
 
 pub(crate) fn sections(lesson: &Lesson) -> Vec<Section<'_>> {
@@ -65,9 +59,26 @@ pub(crate) fn sections(lesson: &Lesson) -> Vec<Section<'_>> {
         section.time = span.fork.is_none().then(|| span.time.clone());
         section.in_fork = span.fork.filter(|_| !span.time.is_empty()).map(|fork| (fork, span.time.clone()));
     }
-    for (section, picture) in sections.iter_mut().zip(&lesson.pictures) {
-        section.picture = picture.as_deref().and_then(PictureRule::parse).unwrap_or(PictureRule::Auto);
-    }
+    choose_pictures(lesson, &mut sections);
     sections.iter_mut().for_each(|section| section.time = section.time.take().filter(|time| !time.is_empty()));
     sections
+}
+
+/// Without a rule, the set-up gets no picture, and neither does a lesson whose author has chosen figures.
+fn choose_pictures(lesson: &Lesson, sections: &mut [Section<'_>]) {
+    let is_illustrated = has_figure(&lesson.parts);
+    let has_set_up = sections.len() > 1;
+    for (place, section) in sections.iter_mut().enumerate() {
+        let rule = lesson.pictures.get(place).and_then(|name| PictureRule::parse(name.as_deref()?));
+        section.picture = match rule {
+            _ if has_figure(&lesson.parts[section.parts.clone()]) => PictureRule::None,
+            Some(rule) => rule,
+            None if is_illustrated || has_set_up && place == 0 => PictureRule::None,
+            None => PictureRule::Auto,
+        };
+    }
+}
+
+fn has_figure(parts: &[Part]) -> bool {
+    parts.iter().any(|part| matches!(part, Part::Chart { .. }))
 }

@@ -85,6 +85,7 @@ fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
     }
 
     session.title.clone_from(&host.title);
+    session.has_own_title = host.has_own_title;
     host.session = Some(session);
     host.made_at = Some(call.place());
     host.cluster_keys = spec;

@@ -75,6 +75,7 @@ pub(super) struct Host {
     /// The map from which the cluster was made, with the keys of `wavetank.toml`.
     pub cluster_keys: serde_json::Value,
     pub title: String,
+    pub has_own_title: bool,
     pub transcript: Transcript,
     pub watcher: Box<dyn Watcher>,
     pub options: Options,
@@ -290,6 +291,7 @@ impl Host {
             made_at: None,
             cluster_keys: serde_json::Value::Null,
             title: String::new(),
+            has_own_title: false,
             transcript: Transcript::new(),
             watcher,
             options,

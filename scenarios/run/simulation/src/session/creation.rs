@@ -241,6 +241,7 @@ impl Session {
             sampler: Sampler::new(&world, zero),
             expectations: Arc::default(),
             title: String::new(),
+            has_own_title: false,
             present: trace::present(&world),
             batch: Batch::new(&world, zero),
             machine: Machine::new(&world.setup().formation),

@@ -209,6 +209,9 @@ pub struct Session {
     /// The author's title of the script or lesson, for charts.
     #[doc(hidden)]
     pub title: String,
+    /// Whether that is more than the name of the file.
+    #[doc(hidden)]
+    pub has_own_title: bool,
     recording: Recording,
     /// Results that the script has defined for commands in containers.
     exec_rules: Vec<ExecRule>,

@@ -101,8 +101,7 @@ impl Deck {
         let prose = flow::paragraphs(lesson);
         let looks = [(Size::Slide, theme.clone())];
         for section in sections(lesson) {
-            let time = if section.has_own_figure(lesson) { None } else { section.time.as_ref() };
-            let chart = time.zip(charts).and_then(|(time, it)| {
+            let chart = section.time.as_ref().zip(charts).and_then(|(time, it)| {
                 it.draw_section((time.start, time.end), section.title, section.picture, &looks)?.pop()
             });
             deck.add_section(&section, &lesson.parts[section.parts.clone()], &prose[section.parts.clone()], chart);

@@ -34,6 +34,7 @@ pub(super) fn run_chain(call: &Call<'_>, chain: &[Earlier]) -> Fallible<()> {
         session.set_interrupt(host.options.interrupt.clone());
         session.set_folder(host.session()?.folder().clone());
         session.title.clone_from(&host.title);
+        session.has_own_title = host.has_own_title;
         host.session = Some(session);
         lessons = passed;
     }

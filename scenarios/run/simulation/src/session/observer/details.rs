@@ -63,6 +63,7 @@ impl Session {
         });
         Details {
             title: self.title.clone(),
+            has_own_title: self.has_own_title,
             rules: self.rules(),
             ordered_nodes: orders.map(|(name, at)| (name.to_string(), at.since(self.zero).as_nanos())).collect(),
             lease_durations: self.lease_durations(),
