@@ -97,10 +97,11 @@ impl PodWorker {
     fn report_image_architecture(&self, n: usize, ctx: &mut Context<'_, '_>) {
         let labels = &ctx.setup.nodes[ctx.index as usize].labels;
         let label = labels.iter().find(|(key, _)| &**key == Node::ARCHITECTURE_LABEL);
-        let Some((_, architecture)) = label else { return };
+        let architecture = label.map_or(Node::X86, |(_, architecture)| &**architecture);
         let image = &*self.locate(n).1.image;
 
-        let is_named_otherwise = &**architecture != Node::X86 && image.contains(Node::X86);
+        let is_named_otherwise =
+            (image.contains(Node::X86) || image.contains("arm64")) && !image.contains(architecture);
         // Official images are built for all usual architectures, and the nodes of a derived cluster are made up.
         let is_official = || ctx.setup.kubelet.images.outline(image).is_some() && images::is_from_its_makers(image);
         let has_moved = ctx.precedents.ran_only_elsewhere(self.pod(), architecture)
@@ -108,7 +109,7 @@ impl PodWorker {
             && !is_official();
         if is_named_otherwise || has_moved {
             let report = self.assumption(n, AssumptionKind::ImageArchitecture);
-            report.subject(image).detail(&**architecture).report(ctx.out);
+            report.subject(image).detail(architecture).report(ctx.out);
         }
     }
 

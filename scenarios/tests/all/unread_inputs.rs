@@ -85,7 +85,9 @@ fn an_architecture_matters_to_a_program_that_asks_for_it() {
         ("a variable of bash", r#"kubectl("exec on-arm -- bash -c 'echo $HOSTTYPE'");"#),
         ("the node's shell", r#"shell("ssh arm arch");"#),
         ("an image for x86", r#"start("demo", "gcr.io/kuar-demo/kuard-amd64:1", "arm");"#),
-        ("that image on x86", r#"start("demo", "gcr.io/kuar-demo/kuard-amd64:1", "x86");"#),
+        ("an image for ARM", r#"start("demo", "arm64v8/nginx:1.27", "x86");"#),
+        ("that image on ARM", r#"start("demo", "arm64v8/nginx:1.27", "arm");"#),
+        ("the first image on x86", r#"start("demo", "gcr.io/kuar-demo/kuard-amd64:1", "x86");"#),
     ];
     insta::assert_snapshot!(list_assumptions(start, &cases));
 }

@@ -259,7 +259,11 @@ fn node_changed(old: Option<&Node>, node: &Node, caches: &Caches, wake: &mut Wak
         let Some(set) = object.as_resource::<DaemonSet>() else { continue };
         let terms = Terms::of(&set.compiled.template);
         let now = terms.verdict(node);
-        if old.map_or(now.0, |old| terms.verdict(old) != now) {
+        let before = old.map(|old| terms.verdict(old));
+        // A new NoSchedule taint neither adds nor removes a pod, so the status stays as it is until the next sync.
+        let is_misscheduled = set.api.status.as_ref().is_some_and(|status| status.number_misscheduled > 0);
+        let keeps_pods = before == Some((true, true)) && now == (false, true) && !is_misscheduled;
+        if before.map_or(now.0, |before| before != now) && !keeps_pods {
             wake.key(set.meta.key());
         }
     }

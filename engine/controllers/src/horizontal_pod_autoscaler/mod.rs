@@ -177,7 +177,13 @@ impl Controller for HorizontalPodAutoscalerController {
 
         let named = &hpa.api.spec.scale_target_ref;
         let api_version = named.api_version.as_deref().unwrap_or_default();
-        let target = Target::find(api_version, &named.kind, Key::new(&key.namespace, &named.name), caches, view.setup);
+        let target = Target::find(
+            api_version,
+            Kind::respell(&named.kind),
+            Key::new(&key.namespace, &named.name),
+            caches,
+            view.setup,
+        );
 
         let selection = if matches!(&target, Target::Served(workload) if workload.is_custom()) {
             let all = caches.pods().in_namespace(&key.namespace).filter_map(|pod| pod.as_pod());

@@ -60,7 +60,11 @@ impl Targets {
         for hpa in caches.store(Kind::HorizontalPodAutoscaler).iter() {
             let Some(named) = target(hpa) else { continue };
             let key = Key { namespace: hpa.meta().namespace.clone(), name: named.name.as_str().into() };
-            let kind = kind_named(named.api_version.as_deref().unwrap_or_default(), &named.kind, caches.served());
+            let kind = kind_named(
+                named.api_version.as_deref().unwrap_or_default(),
+                Kind::respell(&named.kind),
+                caches.served(),
+            );
             let found = match kind {
                 Some(kind) if WORKLOADS.contains(&kind) => caches.store(kind).get(&key).and_then(|it| selector(it)),
                 Some(_) => custom.get(&hpa.key()).cloned(),

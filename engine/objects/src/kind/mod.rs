@@ -306,6 +306,15 @@ impl Kind {
         TABLE.get(self.index())
     }
 
+    /// `Deployment` for `deployment`: client-go's mapper also knows a built-in kind in lower case. Other names stay.
+    #[doc(hidden)]
+    pub fn respell(name: &str) -> &str {
+        if name.contains(char::is_uppercase) {
+            return name;
+        }
+        NAMES.iter().find(|known| known.eq_ignore_ascii_case(name)).map_or(name, |known| known)
+    }
+
     pub const fn name(self) -> &'static str {
         match self {
             Kind::Custom(definition) => definition.kind,

@@ -108,7 +108,11 @@ impl World {
         for object in self.store().objects_in(Kind::HorizontalPodAutoscaler, &pod.meta().namespace) {
             let Some(scaler) = object.as_resource::<HorizontalPodAutoscaler>() else { continue };
             let target = &scaler.api.spec.scale_target_ref;
-            if self.owners(pod).iter().any(|(kind, key)| kind.name() == target.kind && *key.name == *target.name) {
+            if self
+                .owners(pod)
+                .iter()
+                .any(|(kind, key)| kind.name() == Kind::respell(&target.kind) && *key.name == *target.name)
+            {
                 self.report_assumption(AssumptionKind::RequestLoad.about(name_of(&object)));
             }
         }

@@ -276,7 +276,10 @@ impl World {
     fn find_cause_of_demand(&self, autoscaler: &Key) -> Option<RecordId> {
         let object = self.object(Kind::HorizontalPodAutoscaler, autoscaler)?;
         let target = &object.as_resource::<HorizontalPodAutoscaler>()?.api.spec.scale_target_ref;
-        self.causes.demands.get(&(target.kind.clone(), Key::new(&autoscaler.namespace, &target.name))).copied()
+        self.causes
+            .demands
+            .get(&(Kind::respell(&target.kind).to_owned(), Key::new(&autoscaler.namespace, &target.name)))
+            .copied()
     }
 }
 

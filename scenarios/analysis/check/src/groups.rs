@@ -49,7 +49,7 @@ fn list_members(object: &Object, samples: &Samples<'_>) -> Option<Vec<Subject>> 
         return Some(select_workloads(samples, namespace, &Selector::from_labels(&labels)));
     }
     let target = &object.as_resource::<HorizontalPodAutoscaler>()?.api.spec.scale_target_ref;
-    Some(vec![Subject::new(&target.kind, &Key::new(namespace, &target.name))])
+    Some(vec![Subject::new(Kind::respell(&target.kind), &Key::new(namespace, &target.name))])
 }
 
 fn select_workloads(samples: &Samples<'_>, namespace: &str, selector: &Selector) -> Vec<Subject> {

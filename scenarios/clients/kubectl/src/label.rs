@@ -133,7 +133,7 @@ fn change_one(
     for key in &changes.remove {
         if value_of(key).is_some() {
             patch.insert(key.clone(), Value::Null);
-        } else if subject.field == "labels" {
+        } else if subject.field == "labels" && !dry_run.is_local() && !args.bool("list") {
             session.print_line(&format!("label \"{key}\" not found."));
         }
     }

@@ -171,6 +171,11 @@ fn validate(source: &str, document: &Value) -> Result<(), Failure> {
     )))
 }
 
+/// The error of a command that needs a built-in type.
+pub(crate) fn describe_unregistered(kind: &str, api_version: &str) -> String {
+    format!("no kind {kind:?} is registered for version {api_version:?} in scheme \"pkg/scheme/scheme.go:28\"")
+}
+
 fn info(session: &Session, source: &str, mut object: Value, decoding: Decoding) -> Result<Info, Failure> {
     let api_version = text(&object, "/apiVersion");
     let kind = text(&object, "/kind");
@@ -181,9 +186,7 @@ fn info(session: &Session, source: &str, mut object: Value, decoding: Decoding) 
         return Err(undecodable(format!("Object '{field}' is missing in '{}'", yaml_out::compact(&object))));
     }
     if is_local && Resource::of_manifest(api_version, kind).is_none_or(|resource| resource.kind != kind) {
-        let scheme = "pkg/scheme/scheme.go:28";
-        let why = format!("no kind {kind:?} is registered for version {api_version:?} in scheme {scheme:?}");
-        return Err(undecodable(why));
+        return Err(undecodable(describe_unregistered(kind, api_version)));
     }
     if api_version.is_empty() && Resource::of_manifest("v1", kind).is_some() {
         // Upstream finds the kind in the core group, and then asks for a path without a version.

@@ -1,6 +1,7 @@
 //! `kubectl patch`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/patch/patch.go.
+//! Left out, in the limits as "YAML's flow style": the refusal of such a patch.
 
 use api::resources::Resource;
 use api::yaml;
@@ -47,7 +48,10 @@ pub(crate) fn patch(session: &mut Session, args: &Args) -> Step<()> {
         }
     };
     // kubectl passes on whatever begins like JSON. A call holds only values, so such a text goes as a string.
-    let malformed = if text.trim_start().starts_with('{') { go_json::check(text.as_bytes()).err() } else { None };
+    // Released scripts have patches in YAML's flow style, such as `{spec: {replicas: 3}}`, which therefore still work.
+    let is_flow_yaml = text.contains(": ") && yaml::value(&text).is_ok();
+    let is_meant_as_json = text.trim_start().starts_with('{') && !is_flow_yaml;
+    let malformed = if is_meant_as_json { go_json::check(text.as_bytes()).err() } else { None };
     let body = match malformed {
         Some(_) => Value::String(text),
         None => yaml::value(&text)

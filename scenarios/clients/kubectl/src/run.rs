@@ -140,7 +140,7 @@ fn container(args: &Args, name: &str, image: &str, words: Vec<String>) -> Result
         let Some((key, value)) = variable.split_once('=').filter(|(key, _)| !key.is_empty()) else {
             return Err(Failure::message(format!("invalid env: {variable}")));
         };
-        env.push(json!({"name": key, "value": value}));
+        env.push(if value.is_empty() { json!({"name": key}) } else { json!({"name": key, "value": value}) });
     }
     if !env.is_empty() {
         container["env"] = Value::Array(env);

@@ -23,6 +23,8 @@ static OLDER_KUBECTL: LazyLock<Rewrites> = LazyLock::new(|| {
         (r#"unrecognized condition: """#, "unrecognized condition: []"),
         // label.go now counts the labels that have changed.
         (r#"(label "\S+" not found\.\n\S+) labeled"#, "$1 not labeled"),
+        // The API server's cel/validation.go no longer shows the type in place of an object.
+        (r#"Invalid value: "(object|array)": "#, "Invalid value: "),
         // describe.go prints these in only one of the two versions.
         (r"(?m)^(Image pull secrets: .*) \(not found\)", "$1"),
         (r"(?m)^ *(Kube-Proxy Version:|Time Zone: +<unset>|Mountable secrets:|Tokens: ).*\n", ""),
@@ -76,6 +78,10 @@ fn bridge_versions(command: &str, text: &str) -> String {
             return "an object that exists".to_string();
         }
         return text.replace(" unchanged (dry", " configured (dry");
+    }
+    // label.go now counts the labels that have changed, also when it removes a missing one in a dry run.
+    if pattern!(r"^label .*\w- .*--dry-run=client").is_match(command) {
+        return text.replace(" not labeled", " labeled");
     }
     // scale.go now prints the new number.
     if pattern!("^scale .* -o ").is_match(command) {

@@ -34,7 +34,14 @@ fn infos(session: &mut Session, args: &Args) -> Step<(Vec<Info>, Vec<Failure>)> 
     if args.words.is_empty() && !manifest::are_given(args) {
         return Err(args.usage("required resource not specified").into());
     }
-    builder::infos(session, args, &args.words)
+    let (mut infos, mut failures) = builder::infos(session, args, &args.words)?;
+    // These commands decode into built-in types.
+    let is_custom = |info: &mut Info| Resource::of_manifest(&info.resource.api_version(), info.resource.kind).is_none();
+    for info in infos.extract_if(.., is_custom) {
+        failures
+            .push(Failure::message(manifest::describe_unregistered(info.resource.kind, &info.resource.api_version())));
+    }
+    Ok((infos, failures))
 }
 
 /// The revision of a Deployment or ReplicaSet.

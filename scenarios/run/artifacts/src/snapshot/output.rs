@@ -33,7 +33,8 @@ static PROGRESS: LazyLock<Regex> = LazyLock::new(|| {
         r"^(?:[Ww]aiting for .*\.\.\.$|evicting pod |pod/[^ ]+ evicted|error when evicting .*will retry after",
         "|There are pending (?:pods|nodes) |Warning: (?:ignoring DaemonSet|deleting Pods)",
         // kubectl's advice on how it is used says nothing about the cluster, and a line of its log has a process ID.
-        r"|Warning: resource [^ ]+ was previously managed with |W[0-9]{4} [0-9:.]+ +[0-9]+ [a-z]+\.go:[0-9]+\] )"
+        "|Warning: (?:resource [^ ]+ was previously managed with|key [^ ]+ transferred to) ",
+        r"|W[0-9]{4} [0-9:.]+ +[0-9]+ [a-z]+\.go:[0-9]+\] )"
     ))
 });
 

@@ -144,8 +144,8 @@ pub(super) const ROWS: [Row; AssumptionKind::ClientMemory as usize - AssumptionK
         kind: AssumptionKind::ImageArchitecture,
         id: "image-architecture",
         when: "A container starts on a node whose `kubernetes.io/arch` its image may not be built for: the image is \
-               named after `amd64`, or it is not a known official image and its saved workload was ready only on \
-               other architectures.",
+               named after `amd64` or `arm64`, or it is not a known official image and its saved workload was ready \
+               only on other architectures.",
         then: "The image runs there.",
         what: "{object} starts on a node with the label kubernetes.io/arch={detail}",
         assumed: "its image {subject} is assumed to be built for that architecture",

@@ -143,7 +143,8 @@ impl AboveMinimum {
         let autoscalers = objects.iter().filter_map(|object| object.as_resource::<HorizontalPodAutoscaler>());
         let above = autoscalers.filter_map(|autoscaler| {
             let target = &autoscaler.api.spec.scale_target_ref;
-            let workload = Subject::new(&target.kind, &Key::new(&autoscaler.meta.namespace, &target.name));
+            let workload =
+                Subject::new(Kind::respell(&target.kind), &Key::new(&autoscaler.meta.namespace, &target.name));
             let minimum = autoscaler.api.spec.min_replicas.unwrap_or(1).max(1).into();
             let desired = session.observer.owners.get(&workload)?.pods.desired?;
             (desired > minimum).then(|| AboveMinimum { autoscaler: autoscaler.meta.key(), workload, minimum })

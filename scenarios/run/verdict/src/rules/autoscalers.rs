@@ -9,7 +9,7 @@ use super::{Effect, Finding, Level, Subject};
 
 pub(super) fn find_target(autoscaler: &Object) -> Option<Subject> {
     let target = &autoscaler.as_resource::<HorizontalPodAutoscaler>()?.api.spec.scale_target_ref;
-    Some(Subject::new(&target.kind, &Key::new(&autoscaler.meta().namespace, &target.name)))
+    Some(Subject::new(Kind::respell(&target.kind), &Key::new(&autoscaler.meta().namespace, &target.name)))
 }
 
 /// The findings about the autoscalers that a change has written.

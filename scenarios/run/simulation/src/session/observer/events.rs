@@ -42,7 +42,8 @@ impl Observer {
         let Some(size) = size else { return };
 
         let target = &autoscaler.api.spec.scale_target_ref;
-        let workload = self.workload(Subject::new(&target.kind, &Key::new(&key.namespace, &target.name)));
+        let workload =
+            self.workload(Subject::new(Kind::respell(&target.kind), &Key::new(&key.namespace, &target.name)));
         let reason = Reason::Autoscaler { autoscaler: obstacles::place(key), message: message.to_owned() };
         self.account.workloads[workload].rescales.push((self.account.end, size, reason));
     }
