@@ -1,8 +1,8 @@
 //! Ctrl-C and SIGTERM: the first ends the run early, and its files are still written; the second ends the program at
 //! once.
 
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
 
 use host_files::signals::leave_to_command;
 use script::Interrupt;
@@ -14,6 +14,8 @@ use super::error::CommandError;
 /// Offset of the exit code of a program that was ended by a signal, as in shells.
 const SIGNALLED: u8 = 128;
 
+static IS_INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+
 /// Installs the handlers of both signals.
 pub(super) fn catch() -> Result<Interrupt, CommandError> {
     let interrupt = Interrupt::default();
@@ -23,12 +25,21 @@ pub(super) fn catch() -> Result<Interrupt, CommandError> {
         leave_to_command(signal);
         flag::register_conditional_shutdown(signal, i32::from(SIGNALLED) + signal, second.clone())?;
         flag::register(signal, second.clone())?;
+        flag::register(signal, IS_INTERRUPTED.clone())?;
         flag::register_usize(signal, interrupt.cell(), signal as usize)
     };
     for signal in [SIGINT, SIGTERM] {
         register(signal).map_err(|error| format!("cannot catch signals: {error}"))?;
     }
     Ok(interrupt)
+}
+
+/// Ends the command as SIGTERM does, unless a signal is ending it already.
+pub(super) fn interrupt_self() {
+    if !IS_INTERRUPTED.load(Ordering::SeqCst) {
+        // This fails only for a signal that the system does not know.
+        let _ = signal_hook::low_level::raise(SIGTERM);
+    }
 }
 
 /// For an interactive terminal: Ctrl-C stops what runs, however often it is pressed, and never the program.

@@ -8,7 +8,7 @@ use artifacts::stored::Stored;
 use clap::Args;
 use host_files::accesses::{self, Access};
 use inputs::files::InputRecord;
-use watch::{Change, Changes, Display, Page, Pass, journal};
+use watch::{Change, Changes, Display, Page, Pass, guard, journal};
 
 use super::error::{CommandError, CommandResult};
 use super::terminal::print_verbatim;
@@ -38,6 +38,7 @@ impl Watch {
 
 fn run_pass(file: &Path, command: impl FnOnce() -> CommandResult) -> CommandResult {
     journal::start();
+    guard::start(file, signals::interrupt_self).map_err(CommandError::user)?;
     let result = panics::contain(command).unwrap_or_else(|crash| Err(crash.into()));
     // These include the files that are streamed, and those that helm or kustomize has read.
     report_inputs();
@@ -64,7 +65,15 @@ fn repeat_passes(display: Display) -> CommandResult {
 
     let mut changes = Changes::new(first_line);
     loop {
-        let pass = Pass::run(|file| add_journal(&words, file)).map_err(CommandError::user)?;
+        let should_stop = || interrupt.signal().is_some();
+        let pass = Pass::run(|file| add_journal(&words, file), should_stop).map_err(CommandError::user)?;
+        if let Some(path) = pass.find_saved_input()
+            && !should_stop()
+        {
+            changes.follow(&pass);
+            write_stderr(&format!("\n{} has changed", shorten_path(path).display()));
+            continue;
+        }
         page.show_result(&pass);
         print_verbatim(&pass.stdout);
         if !pass.stderr.is_empty() {
@@ -80,7 +89,7 @@ fn repeat_passes(display: Display) -> CommandResult {
             return Ok(ERROR);
         }
         write_stderr(&format!("waiting for a file to be saved; Ctrl-C ends the watch; the page is {}", page.link()));
-        let Change::Saved(path) = changes.wait(|| interrupt.signal().is_some()).map_err(CommandError::user)? else {
+        let Change::Saved(path) = changes.wait(should_stop).map_err(CommandError::user)? else {
             return Ok(signals::exit_code(interrupt.signal().expect("only a signal stops the wait")));
         };
         page.show_running();

@@ -22,6 +22,12 @@ struct Watch {
 impl Watch {
     /// Returns after the first pass.
     fn start(folder: &Folder, line: &str) -> Watch {
+        let watch = Watch::spawn(folder, line);
+        watch.wait_for_pass();
+        watch
+    }
+
+    fn spawn(folder: &Folder, line: &str) -> Watch {
         let mut command = Command::new(env!("CARGO_BIN_EXE_wavetank"));
         command.args(line.split(' ')).current_dir(&folder.0).stdout(Stdio::null()).stderr(Stdio::piped());
         let mut process = command.spawn().unwrap();
@@ -32,9 +38,7 @@ impl Watch {
 
         let first: String = lines.recv().unwrap();
         let (address, key) = first.strip_prefix("open http://").unwrap().split_once('/').unwrap();
-        let watch = Watch { process, lines, address: address.to_owned(), key: key.to_owned() };
-        watch.wait_for_pass();
-        watch
+        Watch { process, lines, address: address.to_owned(), key: key.to_owned() }
     }
 
     /// Returns what the pass has printed to standard error.
@@ -166,4 +170,65 @@ fn a_log_of_the_watch_in_a_lessons_folder_starts_no_pass() {
     save(&folder, "build.log", &format!("open http://{}/{}\nfirst\n", watch.address, watch.key));
     save(&folder, "lab.md", "```sh\necho second\n```\n");
     assert_eq!(watch.wait_for_pass(), "lab.md has changed");
+}
+
+/// Returns once the endless first pass has run for a while, with the folder of its process in `/proc`.
+#[cfg(target_os = "linux")]
+fn start_endless_pass(folder: &Folder) -> (Watch, std::path::PathBuf) {
+    folder.write("lab.rhai", "cluster(#{ nodes: 1 }); loop { let n = 0; while n < 1000 { n += 1; } }");
+    let watch = Watch::spawn(folder, "run lab.rhai --watch --format transcript --limit operations=100000000000");
+    let parent = watch.process.id().to_string();
+    let mut pass = None;
+    wait_until(|| {
+        let mut processes = std::fs::read_dir("/proc").unwrap().map(|entry| entry.unwrap().path());
+        // The fields after the name are the state, the parent, and as the twelfth the CPU time in 10 ms.
+        pass = processes.find(|process| {
+            let fields = read_process_fields(process);
+            fields.get(1) == Some(&parent) && fields[11].parse::<u64>().unwrap() > 50
+        });
+        pass.is_some()
+    });
+    (watch, pass.unwrap())
+}
+
+/// Empty if the process is gone.
+#[cfg(target_os = "linux")]
+fn read_process_fields(process: &std::path::Path) -> Vec<String> {
+    let Ok(status) = std::fs::read(process.join("stat")) else { return Vec::new() };
+    String::from_utf8_lossy(&status).rsplit(") ").next().unwrap().split(' ').map(str::to_owned).collect()
+}
+
+#[cfg(target_os = "linux")]
+#[expect(clippy::disallowed_methods, reason = "a real process takes real time")]
+fn wait_until(mut is_done: impl FnMut() -> bool) {
+    for _ in 0..1200 {
+        if is_done() {
+            return;
+        }
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    panic!("a minute has passed");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_save_ends_the_running_pass() {
+    let folder = Folder::new("watch-endless");
+    let (watch, _) = start_endless_pass(&folder);
+    save(&folder, "lab.rhai", "cluster(#{ nodes: 1 }); print(\"corrected\");");
+    assert_eq!(watch.wait_for_pass(), "lab.rhai has changed");
+    assert!(watch.read_output().contains("corrected"));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_pass_ends_with_its_watch() {
+    for signal in ["TERM", "INT", "KILL"] {
+        let folder = Folder::new("watch-signals");
+        let (mut watch, pass) = start_endless_pass(&folder);
+        let kill = format!("kill -{signal} {}", watch.process.id());
+        assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
+        wait_until(|| watch.process.try_wait().unwrap().is_some());
+        wait_until(|| read_process_fields(&pass).first().is_none_or(|state| state == "Z"));
+    }
 }

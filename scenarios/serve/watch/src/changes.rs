@@ -11,14 +11,12 @@ use std::time::Duration;
 use notify::{ErrorKind, Event, RecommendedWatcher, RecursiveMode, Watcher};
 
 use crate::journal::{Aspect, Input};
-use crate::{Pass, WatchError};
+use crate::{Pass, STOP_CHECK, WatchError};
 
 /// A save can have several steps. The inputs are compared once no event has come for this long.
 const QUIET: Duration = Duration::from_millis(25);
 /// A file that is written all the time must not delay the comparison for ever.
 const MAX_QUIET_WAITS: usize = 20;
-/// How often the waiting asks whether to stop.
-const STOP_CHECK: Duration = Duration::from_millis(100);
 
 /// The inputs of the latest pass.
 #[derive(Debug)]

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::hash::{DefaultHasher, Hasher};
-use std::io::{self, BufRead, BufReader};
+use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -19,6 +19,8 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Journal {
     pub inputs: Vec<Input>,
     pub written: Vec<OsString>,
+    /// The input for whose change the pass has ended early.
+    pub saved: Option<OsString>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -50,22 +52,25 @@ pub(crate) enum Aspect {
 struct Recording {
     fingerprints: BTreeMap<(Aspect, PathBuf), Fingerprint>,
     written: Vec<OsString>,
+    saved: Option<OsString>,
 }
 
-static RECORDING: Mutex<Recording> = Mutex::new(Recording { fingerprints: BTreeMap::new(), written: Vec::new() });
+static RECORDING: Mutex<Recording> =
+    Mutex::new(Recording { fingerprints: BTreeMap::new(), written: Vec::new(), saved: None });
 
 /// Records the accesses of this process from now on.
 pub fn start() {
     accesses::observe(record_access);
 }
 
-/// Writes what was recorded into the file that the watching process has made.
+/// Writes what was recorded into the file that the watching process has made, unless that has withdrawn the file.
 ///
 /// # Errors
 /// Those of the file.
 pub fn save(path: &Path) -> io::Result<()> {
     let recording = lock_recording();
-    let mut journal = Journal { inputs: Vec::new(), written: recording.written.clone() };
+    let mut journal =
+        Journal { inputs: Vec::new(), written: recording.written.clone(), saved: recording.saved.clone() };
     let own = BTreeSet::from_iter(recording.written.iter().flat_map(|file| Path::new(file).ancestors()));
     for ((aspect, path), fingerprint) in &recording.fingerprints {
         let mut input = Input { path: path.into(), aspect: *aspect, fingerprint: fingerprint.clone() };
@@ -74,7 +79,27 @@ pub fn save(path: &Path) -> io::Result<()> {
         }
         journal.inputs.push(input);
     }
-    fs::write(path, serde_json::to_vec(&journal)?)
+    match File::options().write(true).truncate(true).open(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        file => file?.write_all(&serde_json::to_vec(&journal)?),
+    }
+}
+
+/// The files that this process has read so far, and has not written.
+pub(crate) fn list_read_files() -> Vec<Input> {
+    let recording = lock_recording();
+    let written = BTreeSet::from_iter(recording.written.iter().map(Path::new));
+    let mut files = Vec::new();
+    for ((aspect, path), fingerprint) in &recording.fingerprints {
+        if *aspect == Aspect::Content && !written.contains(path.as_path()) {
+            files.push(Input { path: path.into(), aspect: *aspect, fingerprint: fingerprint.clone() });
+        }
+    }
+    files
+}
+
+pub(crate) fn record_save(input: &Input) {
+    lock_recording().saved = Some(input.path.clone());
 }
 
 /// `None` if the pass was killed before it could save its journal.

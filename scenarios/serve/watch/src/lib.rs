@@ -4,18 +4,24 @@
 //! neither its memory nor a crash outlasts it.
 //!
 //! * [`journal`] – what a pass has read and written, recorded in its own process. `pass` – starts that process.
+//! * [`guard`] – ends that process once its result is useless.
 //! * `changes` – waits until an input differs. `page` – what the browser gets.
 
 mod changes;
+pub mod guard;
 pub mod journal;
 mod page;
 mod pass;
 
 use std::io;
+use std::time::Duration;
 
 pub use self::changes::{Change, Changes};
 pub use self::page::{Display, Page};
 pub use self::pass::Pass;
+
+/// How often a wait asks whether to stop.
+const STOP_CHECK: Duration = Duration::from_millis(100);
 
 /// Why a watch cannot go on. An error of the watched command is none of these.
 #[derive(Debug, thiserror::Error)]
