@@ -296,3 +296,40 @@ fn a_controller_whose_watch_expires_is_not_said_to_restart() {
     let texts = draws("no-restart", script, &["watches of controller/mirror expire"]);
     assert!(!texts.contains("restart"), "{texts}");
 }
+
+#[test]
+fn a_pass_resets_the_count_of_a_probes_failures() {
+    let script = r#"cluster(#{ nodes: 1 });
+        let probe = #{ httpGet: #{ port: 80 }, periodSeconds: 5, failureThreshold: 3 };
+        let container = #{ name: "app", image: "nginx:1.27", readinessProbe: probe };
+        apply(#{ apiVersion: "v1", kind: "Pod", metadata: #{ name: "app" }, spec: #{ containers: [container] } });
+        run_for("10s");
+        during("10s", || health("pod/app", "readiness", "500"));
+        run_for("30s");
+        during("30s", || health("pod/app", "readiness", "500"));
+        run_for("40s");
+        chart(#{ rows: ["app / readiness probe"], to: "end" });"#;
+    let words = draws("probe-reset", script, &["3 failures"]);
+    assert_eq!(words.matches("passes: count reset").count(), 1);
+}
+
+#[test]
+fn a_command_names_all_of_its_objects_and_a_restart_adds_no_field() {
+    let script = r#"kubectl("create deployment db --image=nginx"); run_for("5s"); mark("go");
+        kubectl("scale deployment web db --replicas=3"); run_for("20s");
+        kubectl("rollout restart deployment web"); run_for("20s"); chart();"#;
+    let words = draws("two-objects", &format!("{WEB}{script}"), &["scale db, web to 3", "rollout restart"]);
+    assert!(!words.contains("restarted"));
+}
+
+#[test]
+fn lost_requests_are_told_by_their_bursts_and_errors() {
+    let script = r#"traffic("service/web", #{ rps: 10 }); run_for("5s");
+        during("1s", || fail_requests("deployment/web", 1.0, 500)); run_for("10s");
+        during("5s", || fail_requests("deployment/web", 1.0, 500)); run_for("10s"); chart();"#;
+    let folder = Folder::new("rows-bursts");
+    folder.write("x.rhai", &format!("{WEB}{script}"));
+    assert_has(&play(&folder).0, &[" lost in 2 bursts"]);
+    let answer = folder.run("why traffic/web --run run").ends(0).says(" error status)").says("(error status)");
+    assert!(!answer.stdout.contains("refused"), "{}", answer.stdout);
+}

@@ -13,8 +13,9 @@ use protocol::traffic::Loss;
 use super::error::NoStory;
 use super::log::{Act, Log, Place};
 use super::text::instant;
-use super::{Gauge, Question, Story, waits};
+use super::{Gauge, Question, Story, waits, words};
 use crate::duration::short;
+use crate::reading::account::LossError;
 
 /// Limit on the bursts of one answer.
 const MAX_BURSTS: usize = 10;
@@ -143,13 +144,23 @@ impl Burst {
         }
     }
 
+    fn count_errors(&self, log: &Log<'_>, totals: &Passing) -> Vec<(&'static str, u64)> {
+        let mut errors = Vec::from_iter(Loss::ALL.map(Loss::as_str).into_iter().zip(totals.lost));
+        let refused = &mut errors[Loss::Refused as usize].1;
+        let answered = words::find_error_answers(log, &self.stream, self.began).count.min(*refused);
+        *refused -= answered;
+        errors.push((LossError::Status.as_str(), answered));
+        errors
+    }
+
     /// `lost 12 requests from 4.100s for 1.2s (12 refused)`.
     pub fn describe(&self, log: &Log<'_>) -> String {
         let at = instant(log.entry(self.began).at);
         let Some(totals) = &self.totals else { return format!("lost requests from {at} on") };
 
-        let errors = Loss::ALL.into_iter().zip(totals.lost).filter(|(_, count)| *count > 0);
-        let errors = Vec::from_iter(errors.map(|(loss, count)| format!("{} {}", with_commas(count), loss.as_str())));
+        let mut errors = self.count_errors(log, totals);
+        errors.retain(|(_, count)| *count > 0);
+        let errors = Vec::from_iter(errors.into_iter().map(|(error, count)| format!("{} {error}", with_commas(count))));
         let period = match totals.lasted.as_nanos() {
             0 => format!("at {at}"),
             lasted => format!("from {at} for {}", short(lasted)),

@@ -16,7 +16,7 @@ use super::states::{State, reached};
 use super::steps::{Span, WAIT};
 use super::wait_words::{describe_time_before, describe_timer, describe_wait};
 use crate::duration::short;
-use crate::reading::account::Target;
+use crate::reading::account::{LossError, Target};
 
 /// An object as in `Pod web-0`, with its namespace if that is another one than `namespace`.
 pub(super) fn object(object: &Object, namespace: &str) -> String {
@@ -145,9 +145,33 @@ fn describe_member(note: EtcdNote, by: Agent) -> String {
     }
 }
 
+/// The answers with a status of 500 or more in a burst, which the trace counts as refused.
+#[derive(Default)]
+pub(super) struct ErrorAnswers {
+    pub count: u64,
+    pub has_first_loss: bool,
+}
+
+/// Only the account has them. Its times differ a little from those of `began`, the record of the burst's first loss.
+pub(super) fn find_error_answers(log: &Log<'_>, stream: &str, began: Place) -> ErrorAnswers {
+    let mut answers = ErrorAnswers::default();
+    let at = log.entry(began).at.max(0) as u64;
+    if let Some(stream) = log.run.and_then(|run| run.account().traffic.iter().find(|it| it.name == stream))
+        && let Some((first, last)) = stream.loss_periods().into_iter().min_by_key(|period| period.0.abs_diff(at))
+    {
+        for (_, batches) in stream.lost.iter().filter(|(reason, _)| reason.error == LossError::Status) {
+            answers.count += batches.count(first.saturating_sub(1)..last).at_most;
+            answers.has_first_loss |= batches.all().iter().any(|batch| batch.0 == first);
+        }
+    }
+    answers
+}
+
 fn describe_loss(log: &Log<'_>, span: &Span, passing: &Passing) -> String {
     let mut text = "loses a request".to_owned();
-    if let Some(error) = passing.why {
+    if find_error_answers(log, &passing.flow, span.records.1).has_first_loss {
+        text += &format!(" ({})", LossError::Status.as_str());
+    } else if let Some(error) = passing.why {
         text += &format!(" ({})", error.as_str());
     }
     let target = match passing.at.trim_start_matches("default/") {

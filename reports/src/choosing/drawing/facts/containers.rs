@@ -1,5 +1,6 @@
 //! What happened inside a pod: each run of each container, with its hooks, signals, probes and back-off.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kernel::sort::SharedSort;
@@ -7,8 +8,9 @@ use objects::Text;
 use protocol::trace::What;
 use protocol::trace::note::{ContainerNote, ContainerStep, PodStep};
 
-use super::{OPEN, State};
+use super::{Facts, OPEN, Pod, State};
 use crate::choosing::drawing::Period;
+use crate::duration::SECOND;
 use crate::reading::account::details::{self, Role};
 
 pub(in crate::choosing::drawing) const PRE_STOP: &str = "preStop";
@@ -65,6 +67,39 @@ pub(in crate::choosing::drawing) enum Probe {
     Startup,
     Readiness,
     Liveness,
+}
+
+pub(in crate::choosing::drawing) struct ProbeSettings {
+    pub failure_threshold: usize,
+    /// [ns]
+    pub period: u64,
+    /// [ns]
+    pub timeout: u64,
+}
+
+impl Facts {
+    /// By the names of the containers that have the probe. Empty if the run has not kept the pod.
+    pub fn read_probe_settings(&self, pod: &Pod, probe: Probe) -> BTreeMap<String, ProbeSettings> {
+        let mut settings = BTreeMap::new();
+        let Some(versions) = self.history.as_ref().and_then(|it| it.find("Pod", &pod.key)) else { return settings };
+        // An earlier or later pod may have the same name.
+        let started = pod.incidents.inside.runs().map(|run| run.period.0).min();
+        let Some(object) = started.and_then(|at| versions.at(at)) else { return settings };
+
+        let lists = ["initContainers", "containers"].map(|list| object["spec"][list].as_array());
+        for container in lists.into_iter().flatten().flatten() {
+            let read = |field: &str| container[format!("{}Probe", probe.word())][field].as_u64();
+            if let Some(name) = container["name"].as_str()
+                && let [Some(threshold), Some(period), Some(timeout)] =
+                    ["failureThreshold", "periodSeconds", "timeoutSeconds"].map(read)
+            {
+                let failure_threshold = threshold as usize;
+                let own = ProbeSettings { failure_threshold, period: period * SECOND, timeout: timeout * SECOND };
+                settings.insert(name.to_owned(), own);
+            }
+        }
+        settings
+    }
 }
 
 impl Probe {

@@ -120,6 +120,8 @@ pub(super) fn add_changed(catalogue: &mut Catalogue<'_>) -> Vec<ChangedField> {
         let mut fields = facts.list_changed_fields(command, write);
         // The row of a node shows its taints and that it is cordoned. The name of an item is in the path.
         fields.retain(|field| !(field.ends_with("].name") || write.kind == Kind::Node && field.starts_with("spec.")));
+        // The time that `rollout restart` writes says no more than the command does.
+        fields.retain(|field| !field.contains("kubectl.kubernetes.io/restartedAt"));
         for field in fields.iter().take(MAX_FIELDS) {
             for place in add_fields(catalogue, versions, field) {
                 let row = catalogue.paths[place].clone();

@@ -1,14 +1,17 @@
 //! The rows of containers, of their signals and probes, and of back-offs.
 
 use super::{failure, lane_of, moment};
-use crate::choosing::drawing::facts::{BackOff, Container, Pod, Probe, Run};
+use crate::choosing::drawing::facts::{BackOff, Container, Facts, Pod, Probe, ProbeSettings, Run};
 use crate::choosing::drawing::model::{Bar, Lane, Layer, Moment, Note, Plot};
 use crate::choosing::drawing::words::{count, seconds, time};
-use crate::choosing::drawing::{Period, overlap};
+use crate::choosing::drawing::{Period, overlap, within};
 use crate::duration::MILLISECOND;
 use crate::layout::series::Unit;
 use crate::painting::meanings::Tone;
 use crate::reading::account::details::Role;
+
+/// How much later than its timeout a failed check may be recorded. [ns]
+const TOLERANCE: u64 = 100 * MILLISECOND;
 
 /// A bar that says how long it is, if it has the room.
 pub(super) fn timed(period: Period, tone: Tone, meaning: &'static str) -> Bar {
@@ -96,37 +99,63 @@ pub(super) fn grace_periods(pod: &Pod) -> Vec<Bar> {
     bars.collect()
 }
 
-/// A tick for each failed check, and what the kubelet made of them.
-pub(super) fn probe(pods: &[&Pod], probe: Probe) -> Lane {
-    let insides = || pods.iter().map(|pod| &pod.incidents.inside);
-    let checks = insides().flat_map(|inside| &inside.failed_checks).filter(|check| check.1 == probe);
-    let checks: Vec<u64> = checks.map(|check| check.0).collect();
-
+/// A tick for each failed check and for each pass that ends a series of them, and what the kubelet made of them.
+pub(super) fn probe(facts: &Facts, pods: &[&Pod], probe: Probe) -> Lane {
     let mut bars = Vec::new();
     let mut moments = Vec::new();
-    for run in insides().flat_map(|inside| inside.runs()) {
-        let mut since = run.period.0;
-        for (period, passes) in run.verdicts(probe) {
-            let until = |at: u64| checks.partition_point(|check| *check <= at);
-            let failed = count(until(period.0).saturating_sub(until(since)), "failure");
-            since = period.0;
+    for pod in pods {
+        let inside = &pod.incidents.inside;
+        let checks = Vec::from_iter(inside.failed_checks.iter().filter(|it| it.1 == probe).map(|it| it.0));
+        moments.extend(checks.iter().map(|at| failure(*at, &[])));
 
-            match (probe, passes) {
-                (Probe::Startup, true) => moments.push(moment(period.0, &["passes"])),
-                (_, true) => bars.push(Bar::thin(period, "passes")),
-                (Probe::Readiness, false) => {
-                    bars.push(
-                        Bar::new(period, Tone::NotReady, "not ready")
-                            .labelled(format!("{failed}: not ready"))
-                            .labelled(failed),
-                    );
+        let settings = facts.read_probe_settings(pod, probe);
+        for container in &inside.containers {
+            let own = settings.get(&*container.name);
+            // The kubelet acts when the failures in a row reach the threshold.
+            let failed = own.map_or("fails".to_owned(), |own| count(own.failure_threshold, "failure"));
+            for (period, passes) in container.runs.iter().flat_map(|run| run.verdicts(probe)) {
+                match (probe, passes) {
+                    (Probe::Startup, true) => moments.push(moment(period.0, &["passes"])),
+                    (_, true) => bars.push(Bar::thin(period, "passes")),
+                    (Probe::Readiness, false) => {
+                        let bar = Bar::new(period, Tone::NotReady, "not ready");
+                        bars.push(bar.labelled(format!("{failed}: not ready")).labelled(&failed));
+                    }
+                    (_, false) => moments.push(failure(period.0, &[&format!("{failed}: killed"), "killed"])),
                 }
-                (_, false) => moments.push(failure(period.0, &[&format!("{failed}: killed"), "killed"])),
+            }
+
+            // A failed check does not name its container.
+            if let Some(own) = own
+                && settings.len() == 1
+            {
+                for at in container.runs.iter().flat_map(|run| list_resets(run, probe, own, &checks, facts.end)) {
+                    // During an outage, the kubelet may have made no check.
+                    if !facts.outages.iter().any(|outage| within(at, outage.period)) {
+                        moments.push(moment(at, &["passes: count reset", "passes"]));
+                    }
+                }
             }
         }
     }
 
     // With several containers, the one that fails decides.
     bars.sort_unstable_by_key(|bar| (!bar.thin, bar.period));
-    lane_of(bars, checks.iter().map(|at| failure(*at, &[])).chain(moments))
+    lane_of(bars, moments)
+}
+
+/// The trace has no single passes. But a check is due one period after a failure, and its failure would be recorded.
+fn list_resets(run: &Run, probe: Probe, settings: &ProbeSettings, checks: &[u64], end: u64) -> Vec<u64> {
+    let end = run.grace.map_or(end, |(at, _)| at).min(run.period.1);
+    let checks = Vec::from_iter(checks.iter().copied().filter(|at| within(*at, (run.period.0, end))));
+
+    let mut resets = Vec::new();
+    for (place, at) in checks.iter().enumerate() {
+        let latest = at + settings.period + settings.timeout + TOLERANCE;
+        let has_verdict = run.verdicts(probe).any(|(period, _)| within(period.0, (*at, latest)));
+        if !has_verdict && latest <= checks.get(place + 1).copied().unwrap_or(end) {
+            resets.push(at + settings.period);
+        }
+    }
+    resets
 }

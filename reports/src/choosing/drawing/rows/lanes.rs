@@ -13,6 +13,7 @@ use crate::choosing::drawing::words::{count, noun, time};
 use crate::choosing::drawing::{Period, overlap, within};
 use crate::painting::canvas::RowSubject;
 use crate::painting::meanings::Tone;
+use crate::painting::short_names::shorten_pods;
 
 const TOOLS: [&str; 2] = ["kubectl", "etcdctl"];
 const API_SERVER: &str = "API server";
@@ -210,6 +211,7 @@ fn typed(same: &[&Command], near: u64) -> Moment {
     let last = same[same.len() - 1];
     let verb = &first.verb;
     let written = |command: &Command| match command.writes.first() {
+        Some(_) if let Some(names) = name_several_objects(command) => names,
         Some(write) if write.kind == Kind::Pod && write.key.name.len() > 16 => "pod".to_owned(),
         Some(write) if !has_pods(write.kind) && write.kind != Kind::Node && same.len() == 1 => {
             format!("{} {}", noun(write.kind), write.key.name)
@@ -250,6 +252,16 @@ fn typed(same: &[&Command], near: u64) -> Moment {
     let waits = (first.hung() || first.waits && first.changes) && first.end - first.start > 4 * near;
     let end = if waits { first.end.max(last.end) } else { last.start };
     Moment { failed: first.failed(), waits, ..Moment::new((first.start, end), labels) }
+}
+
+/// `web, db`, or `5 objects`; `None` if the command is about one object. A drain is about its node.
+fn name_several_objects(command: &Command) -> Option<String> {
+    let objects = BTreeSet::from_iter(command.writes.iter().map(|write| (write.kind, &write.key)));
+    let names = BTreeSet::from_iter(objects.iter().map(|(_, key)| shorten_pods(&key.name)));
+    if objects.len() < 2 || command.verb == "drain" {
+        return None;
+    }
+    Some(if names.len() > 2 { count(objects.len(), "object") } else { Vec::from_iter(names).join(", ") })
 }
 
 pub(super) fn has_pods(kind: Kind) -> bool {

@@ -135,7 +135,7 @@ impl<'a> Part<'a> {
                 lane(lane_of([], named(lives, name).flat_map(|it| &it.runs).flat_map(containers::signals)))
             }
             Part::GracePeriod => lane(lane_of(lives.iter().copied().flat_map(containers::grace_periods), [])),
-            Part::Probe(probe) => lane(containers::probe(lives, probe)),
+            Part::Probe(probe) => lane(containers::probe(facts, lives, probe)),
             Part::BackOffs => {
                 Row::plot(self.name(), Group::Pods, containers::back_offs(&back_offs(lives), choice.frame.shown))
             }

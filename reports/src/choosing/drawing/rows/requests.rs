@@ -167,8 +167,11 @@ fn rates(choice: &Choice<'_>, stream: &Traffic, mut layers: Vec<Layer>) -> Plot 
     plot.reach = top + top / 4;
 
     let losses = losses::periods(stream, frame.counted);
-    let (at, label) = match losses.first() {
-        Some(first) => (first.start, facts.lost(stream, frame.counted).map(|lost| format!("{} lost", requests(lost)))),
+    let bursts = if losses.len() > 1 { format!(" in {} bursts", losses.len()) } else { String::new() };
+    let (at, label) = match losses.iter().min_by_key(|loss| Reverse(loss.total())) {
+        Some(largest) => {
+            (largest.start, facts.lost(stream, frame.counted).map(|lost| format!("{} lost{bursts}", requests(lost))))
+        }
         None if stream.hangs_at(frame.counted.1) => (frame.own.0, Some("some get no answer".to_owned())),
         None => (frame.own.0, facts.served(stream, frame.counted).map(|_| "none lost".to_owned())),
     };
