@@ -147,7 +147,8 @@ impl ChartData {
         waits::diagnose_requests(&self.facts, object)
     }
 
-    pub(crate) fn find_history(&self) -> Option<&History> {
+    #[doc(hidden)]
+    pub fn find_history(&self) -> Option<&History> {
         self.facts.history.as_deref()
     }
 

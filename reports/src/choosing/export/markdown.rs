@@ -5,6 +5,8 @@
 
 use std::fmt::Write;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 use super::transcript::{Kind, Piece};
 use crate::markup;
 
@@ -78,7 +80,14 @@ pub fn named(path: &str) -> String {
 /// A picture as Markdown.
 pub fn image(picture: &Picture) -> String {
     let text = picture.text.split_whitespace().collect::<Vec<_>>().join(" ");
-    format!("![{}]({})", prose(&text), picture.path.replace(' ', "%20"))
+    format!("![{}]({})", prose(&text), address(&picture.path))
+}
+
+/// A path as part of an address, in a page, a site or slides.
+#[doc(hidden)]
+pub fn address(path: &str) -> String {
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'/');
+    utf8_percent_encode(path, ESCAPED).to_string()
 }
 
 /// Adds a command and its output as on a terminal.

@@ -293,9 +293,7 @@ fn chapter(
     };
     chapter.offers.sections = std::mem::take(&mut run.outline.offers);
     chapter.offers.left_out = run.outline.sections_without_offers;
-    for warning in run.outline.missing_figures.iter().chain(&run.outline.offer_errors) {
-        write_stderr(&format!("warning: {warning}"));
-    }
+    chapter.offers.warnings = [&run.outline.missing_figures[..], &run.outline.offer_errors].concat();
     if !run.reports.is_empty() {
         CommandError::of_script(&run.reports, false).report();
     }
@@ -311,10 +309,14 @@ fn chapter(
                 let charted = ChartedCluster { fork, number, ends: ends.clone() };
                 let charts = DefaultPictures::of(cluster)?;
                 chapter.figures.extend(figures(&chapter.lesson, &charts, &charted, &drawings.theme)?);
+                chapter.offers.warnings.extend(charts.take_warnings());
             }
         }
         chapter.viewer = run_page::themed(&run, name, &drawings.theme)?;
         chapter.overviews = whole_run(&run, name, &drawings)?;
+    }
+    for warning in &chapter.offers.warnings {
+        write_stderr(&format!("warning: {warning}"));
     }
     if args.live && run.reports.is_empty() {
         chapter.bundle = live::bundle(&script, &options, &run, &record.inputs())?;

@@ -38,6 +38,9 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
     let charts = (lesson.end > 0).then(|| DefaultPictures::of(run)).transpose()?;
     let theme = artifacts::charts::theme(run.folder(), fonts)?;
     let mut deck = Deck::of(&lesson, charts.as_ref(), &theme);
+    for warning in charts.iter().flat_map(DefaultPictures::take_warnings) {
+        write_stderr(&format!("warning: {warning}"));
+    }
     for path in deck.add_own_figures(&read_own_figures(run, &theme)?) {
         write_stderr(&format!(
             "warning: the PDF has only the text of {path}, because the run has not stored the figure's shapes\n\

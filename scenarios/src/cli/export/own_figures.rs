@@ -10,6 +10,7 @@ use figures::chart_request::DefaultPictures;
 use wavetank_reports::{Theme, canvas};
 
 use super::super::error::CommandError;
+use super::super::write_stderr;
 use super::{Files, is_terminal, link};
 
 pub(super) struct PageFigures<'a> {
@@ -55,6 +56,9 @@ impl<'a> PageFigures<'a> {
         if lesson.end > 0 && !lesson.pictures.is_empty() {
             let charts = DefaultPictures::of(self.run)?;
             self.drawn.extend(::book::figures::add_rule_pictures(lesson, &charts, &self.theme)?);
+            for warning in charts.take_warnings() {
+                write_stderr(&format!("warning: {warning}"));
+            }
         }
         Ok(())
     }

@@ -61,6 +61,62 @@ fn without_a_rule_only_a_section_that_changes_something_gets_a_picture() {
     );
 }
 
+/// The numbers of the sections that have a default picture on the site.
+fn list_pictured_sections(file: &str, text: &str, rules: &str) -> Vec<usize> {
+    let folder = Folder::outside_of_repositories();
+    folder.write("wavetank.toml", rules);
+    folder.write(file, text);
+    folder.run(&format!("book {file}")).ends(0);
+    assert!(folder.read("site/review.html").contains("<b>Second</b>: timeline"));
+    let page = folder.read("site/index.html");
+    (0..3).filter(|number| page.contains(&format!("/section-{number}.svg"))).collect()
+}
+
+#[test]
+fn the_set_up_gets_no_picture() {
+    let script = r#"cluster(); kubectl("run a --image=nginx"); run_for("9s");
+        mark("Second"); kubectl("run b --image=nginx"); run_for("9s");"#;
+    assert_eq!(list_pictured_sections("a.rhai", script, ""), [1]);
+    assert!(list_pictured_sections("a.rhai", &format!("{script} chart();"), "").is_empty());
+}
+
+#[test]
+fn a_lesson_with_a_figure_gets_only_the_default_pictures_of_rules() {
+    let section =
+        |title: &str, pod: &str| format!("## {title}\n```sh\nkubectl run {pod} --image=nginx\nsleep 9\n```\n");
+    let lesson =
+        format!("{}\n<!-- wavetank: chart: rows: [\"a\"] -->\n\n{}", section("First", "a"), section("Second", "b"));
+    assert!(list_pictured_sections("a.md", &lesson, "").is_empty());
+    for picture in ["timeline", "auto"] {
+        assert_eq!(list_pictured_sections("a.md", &lesson, &format!("[[course.rules]]\npicture = {picture:?}")), [2]);
+    }
+}
+
+#[test]
+fn a_section_says_why_it_lacks_the_picture_of_its_rule() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("wavetank.toml", "[[course.rules]]\npicture = \"cluster\"\n");
+    let cluster = "<!-- wavetank: cluster: nodes: 130 -->";
+    folder.write("a.md", &format!("{cluster}\n\n## Start\n```sh\nkubectl run a --image=nginx\nsleep 5\n```\n"));
+    let warning = "gets no picture `cluster`";
+    folder.run("book a.md").ends(0).prints_error(warning).prints_error("nodes");
+    assert!(folder.read("site/review.html").contains(warning));
+    folder.run("run a.md --format trace,transcript").ends(0);
+    folder.run("export --run a --as slides").ends(0).prints_error(warning);
+}
+
+#[test]
+fn an_export_has_only_the_scripts_figure_and_encodes_its_link() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("a.rhai", r#"cluster(); kubectl("run a --image=nginx"); run_for("9s"); chart(#{ file: "pod.svg" });"#);
+    folder.run("run a.rhai").ends(0);
+    for format in ["markdown", "slides"] {
+        folder.run_words(&["export", "--run", "a", "--as", format, "-o", &format!("{format}/c#(1).md")]).ends(0);
+        let page = folder.read(&format!("{format}/c#(1).md"));
+        assert!(page.contains("](c%23%281%29/files/pod.svg)") && page.matches("![").count() == 1, "{page}");
+    }
+}
+
 #[test]
 fn a_run_adds_a_diagram_only_while_a_rule_names_one() {
     let folder = Folder::outside_of_repositories();

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use percent_encoding::percent_decode_str;
+pub(crate) use wavetank_reports::export::markdown::address;
 
 /// What a page refers to, as the site has it.
 #[derive(Clone, Copy, Debug)]
@@ -46,12 +47,6 @@ pub(crate) fn plain(path: &Path) -> PathBuf {
 /// The file name for which a part of an address stands.
 pub(crate) fn decoded(address: &str) -> String {
     percent_decode_str(address).decode_utf8().unwrap_or(address.into()).into_owned()
-}
-
-/// A file name as part of an address.
-pub(crate) fn address(name: &str) -> String {
-    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'/');
-    utf8_percent_encode(name, ESCAPED).to_string()
 }
 
 /// The anchors of a page's headings, as GitHub forms them.

@@ -23,6 +23,8 @@ pub struct ChapterOffers {
     pub sections: Vec<SectionOffers>,
     /// The number of sections whose pictures were not drawn.
     pub left_out: usize,
+    /// Why pictures could not be drawn.
+    pub warnings: Vec<String>,
 }
 
 /// A page that needs no other file.
@@ -46,7 +48,7 @@ pub fn write_page(name: &str, offers: &Offers) -> String {
 
 impl ChapterOffers {
     pub(crate) fn is_empty(&self) -> bool {
-        self.sections.is_empty() && self.left_out == 0
+        self.sections.is_empty() && self.left_out == 0 && self.warnings.is_empty()
     }
 
     /// The pictures are files in `folder`, which a browser loads only when their section is opened.
@@ -74,6 +76,9 @@ impl ChapterOffers {
                 kinds.join(", "),
                 write_offers(&section.offers, section.rule.as_deref(), &link)
             );
+        }
+        for warning in &self.warnings {
+            let _ = writeln!(out, "<p>Warning: {}</p>", escaped(warning));
         }
         if self.left_out > 0 {
             let _ = writeln!(

@@ -1,18 +1,19 @@
 //! The picture of a section without a description: its timeline, or the kind that a rule of its course names.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use wavetank_reports::canvas::Scene;
-use wavetank_reports::drawing::figure::{Excerpt, Extras, Figure, PictureRule, Run};
+use wavetank_reports::drawing::figure::{Description, Diagram, Excerpt, Extras, Figure, FigureError, PictureRule, Run};
 use wavetank_reports::drawing::{ChartData, Look};
 use wavetank_reports::{Size, Theme};
 
-use super::{Source, Unreadable, read_chart_data};
+use super::{ChartError, Source, Unreadable, read_chart_data};
 
 /// Instants are nanoseconds since the script's zero.
 pub struct DefaultPictures<'a> {
     source: &'a dyn Source,
     chart_data: Arc<ChartData>,
+    warnings: Mutex<Vec<String>>,
 }
 
 impl<'a> DefaultPictures<'a> {
@@ -22,7 +23,12 @@ impl<'a> DefaultPictures<'a> {
 
     /// For a run whose trace has been read already.
     pub fn with_chart_data(source: &'a dyn Source, chart_data: Arc<ChartData>) -> DefaultPictures<'a> {
-        DefaultPictures { source, chart_data }
+        DefaultPictures { source, chart_data, warnings: Mutex::default() }
+    }
+
+    /// Why the diagrams that rules have asked for so far could not be drawn.
+    pub fn take_warnings(&self) -> Vec<String> {
+        std::mem::take(&mut self.warnings.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// What happened in a section, in one line.
@@ -57,20 +63,42 @@ impl<'a> DefaultPictures<'a> {
         rule: PictureRule,
         looks: &[(Size, Theme)],
     ) -> Option<Vec<Scene>> {
-        let description = rule.describe_diagram(&self.chart_data, section)?;
+        let PictureRule::Diagram(diagram) = rule else { return None };
+        let drawn = match rule.describe_diagram(&self.chart_data, section) {
+            Some(description) => self.draw_described(&description, diagram, heading, looks),
+            None if self.chart_data.find_history().is_none() => Err(FigureError::NoHistory.into()),
+            None => return None,
+        };
+        match drawn {
+            Ok(scenes) => return Some(scenes),
+            Err(ChartError::Figure(FigureError::Empty { .. })) => {}
+            Err(error) => {
+                let warning = format!("the section {heading:?} gets no picture `{}`: {error}", diagram.as_str());
+                self.warnings.lock().unwrap_or_else(PoisonError::into_inner).push(warning);
+            }
+        }
+        None
+    }
+
+    fn draw_described(
+        &self,
+        description: &Description,
+        diagram: Diagram,
+        heading: &str,
+        looks: &[(Size, Theme)],
+    ) -> Result<Vec<Scene>, ChartError> {
         let run = Run { name: "", lessons: &self.chart_data, extras: &Extras::default() };
-        let start = (self.source.setup(), self.source.zero());
-        let mut excerpt = Excerpt::new(start, &run, &description, description.diagram?).ok()?;
+        let mut excerpt = Excerpt::new((self.source.setup(), self.source.zero()), &run, description, diagram)?;
         excerpt.prefer_refusals();
         if excerpt.needs_records() {
-            self.source.each(&mut |record| excerpt.take(record)).ok()?;
+            self.source.each(&mut |record| excerpt.take(record)).map_err(ChartError::Run)?;
         }
 
         let mut scenes = Vec::new();
         for (size, theme) in looks {
             let look = Look::of_section(*size, heading);
-            scenes.push(Figure::of_diagram(&run, &excerpt, &description, (&look, false), theme).ok()?.scene);
+            scenes.push(Figure::of_diagram(&run, &excerpt, description, (&look, false), theme)?.scene);
         }
-        Some(scenes)
+        Ok(scenes)
     }
 }

@@ -62,7 +62,6 @@ impl Host {
     }
 
     fn note_failed_offer(&mut self, heading: &str, cause: &str) {
-        self.outline.sections_without_offers += 1;
         self.outline.offer_errors.push(format!("the review has no pictures for the section {heading:?}: {cause}"));
     }
 }

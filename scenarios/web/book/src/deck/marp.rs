@@ -34,7 +34,7 @@ impl Deck {
         let mut text = format!("title: \"{title}\"\npaginate: true\nstyle: |\n{style}");
         let mut charts = Vec::new();
         let picture = |name: &str, text: &str| {
-            let url = link(name).replace('%', "%25").replace(' ', "%20").replace('(', "%28").replace(')', "%29");
+            let url = crate::links::address(&link(name));
             format!("<!-- _class: chart -->\n<!-- _paginate: false -->\n\n![{}]({url})\n", write_alternative(text))
         };
         for slide in &self.slides {
