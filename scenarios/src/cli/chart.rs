@@ -29,7 +29,7 @@ Kinds:
   cascade       the chain of causes and effects from a command to a running pod
   waterfall     the steps of that chain, as bars on a time axis
   pods          the state of each pod, grouped by node, workload or version
-  replicas      the desired, existing and ready pods of each workload
+  replicas      the desired pods of each workload, and how many are in each state
   nodes         the CPU and memory that pods request on each node, or the number of pods
   queues        the lengths of queues, such as the scheduler's
   losses        the requests that were lost

@@ -52,6 +52,44 @@ fn a_released_pod_does_not_count_among_the_replicas() {
 }
 
 #[test]
+fn every_kind_lasts_until_the_last_pod_has_gone() {
+    let script = r#"cluster(#{ metrics_server: true }); kubectl("create deployment web --image=nginx:1.27");
+        kubectl("set resources deployment web --requests=cpu=100m"); kubectl("autoscale deployment web --max=4");
+        demand("deployment/web", "400m"); run_for("2m");
+        mark("the load ends"); demand("deployment/web", "10m"); run_for("8m");"#;
+    let folder = play("scale-down", script);
+    let find_time = |options: &str| {
+        let printed = folder.run(&format!("chart --run run {options} --describe")).ends(0).stdout;
+        printed.lines().find(|line| line.starts_with("# Shown")).unwrap().to_owned()
+    };
+
+    for kind in ["timeline", "pods", "replicas", "nodes", "queues", "series"] {
+        assert_eq!(find_time(&format!("--kind {kind}")), find_time(""), "{kind}");
+    }
+    assert_has(&draw(&folder, "kind = 'replicas'"), &["4 ready", "1 ready"]);
+    assert_has(&draw(&folder, "kind = 'timeline'"), &["deletes 3 pods", "stops 3 pods"]);
+}
+
+#[test]
+fn no_kind_draws_the_value_of_a_secret() {
+    let script = r#"cluster(); kubectl("create secret generic key --from-literal=password=swordfish"); run_for("2s");"#;
+    let folder = play("secret", script);
+    for keys in ["kind = 'timeline'", "detail = 'high'", "kind = 'timeline'\nof = 'secret/key'", "rows = ['kubectl']"] {
+        let svg = draw(&folder, keys);
+        assert!(svg.to_lowercase().contains("create secret") && !svg.contains("swordfish"), "{keys}: {svg}");
+    }
+}
+
+#[test]
+fn a_timeline_keeps_the_rows_and_events_of_single_requests() {
+    let folder = play("requests", SHOP);
+    let keys = r#"kind = "timeline"
+        rows = ["kubectl", "API server", "deployment-controller", "etcd"]
+        brackets = [{ from = "kubectl: taint", to = "etcd: disk write", text = "stored" }]"#;
+    assert_has(&draw(&folder, keys), &["API server", "deployment-controller"]);
+}
+
+#[test]
 fn any_object_and_any_field_is_a_row() {
     let folder = play("fields", SHOP);
     let rows = r#"rows = ["tap/beer", "tap/beer / spec.flow", "Job export", "deployment/web / replicas",

@@ -241,7 +241,7 @@ fn a_chart_counts_the_requests_of_its_time_range() {
         (None, "10s", "replicas of web"),
         (None, "30500ms", "181 to 199 requests lost"),
         (Some(Kind::Losses), "30s", "200 refused"),
-        (Some(Kind::Timeline), "30s", "200 lost"),
+        (Some(Kind::Timeline), "30s", "200 requests lost"),
     ] {
         let texts = texts(&folder, kind, from, "40s");
         assert!(texts.contains(expected), "{expected}: {texts}");

@@ -153,8 +153,15 @@ impl ChartData {
     }
 
     /// The instant at which the chart of the whole run begins: after its set-up. [ns]
+    #[deprecated(note = "the simulator does not use it")]
     pub fn start(&self) -> u64 {
         self.frame(None, None).shown.0
+    }
+
+    /// The time that a chart shows. It chooses the ends that are not given. [ns]
+    #[doc(hidden)]
+    pub fn choose_period(&self, from: Option<u64>, to: Option<u64>) -> Period {
+        self.frame(from, to).shown
     }
 
     /// The chart between two instants. It chooses the ends that are not given. [ns]

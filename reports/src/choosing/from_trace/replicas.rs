@@ -1,7 +1,7 @@
 //! The pods of each workload over time: how many it should have, how many exist, how many are ready.
 //!
 //! A workload has no values before its first write. Traces of older versions do not have the wanted number.
-//! Charts take only the existing pods and the colours from here; the rest reaches them through a derived account.
+//! Figures take only the names and the colours from here; the rest reaches them through a derived account.
 
 use std::collections::BTreeSet;
 

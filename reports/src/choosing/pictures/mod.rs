@@ -1,15 +1,12 @@
 //! The pictures that can be drawn of a run, each for the place where it will stand.
 //!
-//! [`Facts`] collects what all of them need, from one pass over the records. [`Known::scene`] lays out one of them. A
-//! picture follows what happened: its time is that of commands, marks and faults, and it shows the components that did
-//! most, as many as fit at a readable size.
+//! [`Facts`] collects what all of them need, from one pass over the records.
 //!
-//! * `preset` – a kind as the rows of a figure, which is how the program draws it.
-//! * `focus` – the time; `fitted` – the components and pods that fit.
+//! * `preset` – a kind as a list of rows of the one figure, which chooses the time. That is how the program draws it.
+//! * `fitted` – the components and pods that fit, where users of the library call [`Known::scene`].
 //! * `panels` – replicas, queues and losses as panels of a chart of time series; `nodes` – the use of nodes.
 
 mod fitted;
-mod focus;
 mod nodes;
 mod panels;
 mod preset;
@@ -26,8 +23,9 @@ use crate::choosing::from_trace::queues::{Queue, Queues};
 use crate::choosing::from_trace::replicas::{Replicas, Workload, hue_of_scaled};
 use crate::choosing::from_trace::{Builder, Reported, count_losses};
 use crate::choosing::story::{self, Story};
+use crate::duration::short;
 use crate::layout::series::{Chart, Panel};
-use crate::layout::timeline::{LaneGroup, PodGroups, Tick, TickKind, Timeline};
+use crate::layout::timeline::{LaneGroup, PodGroups, SpanKind, Tick, TickKind, Timeline};
 use crate::painting::canvas::Scene;
 use crate::painting::size::Size;
 use crate::painting::theme::Theme;
@@ -124,9 +122,9 @@ impl Detail {
 pub struct Options {
     pub kind: Kind,
     pub title: Option<String>,
-    /// First instant; `None`: where the lesson begins. [ns]
+    /// First instant; `None`: the start of the run. [ns]
     pub from: Option<u64>,
-    /// Last instant. [ns]
+    /// Last instant; `None`: the end of the run. [ns]
     pub to: Option<u64>,
     /// Parts of the names of components, workloads, nodes or quantities to show; empty: the picture chooses.
     pub lanes: Vec<String>,
@@ -158,7 +156,7 @@ pub struct Known {
     pub panels: Vec<Panel>,
     /// The steps of the kinds cascade and waterfall.
     pub story: Option<Story>,
-    /// Where it knows a number, that is drawn instead of the one in `workloads` or `losses`.
+    /// Where it knows a number, that is drawn instead of the one in `losses`.
     #[doc(hidden)]
     pub account: Account,
 }
@@ -234,12 +232,28 @@ impl Known {
         })
     }
 
+    /// The first and the last instant. [ns]
+    fn check_period(&self, options: &Options) -> Result<(u64, u64), String> {
+        let start = options.from.unwrap_or(self.timeline.start);
+        let end = options.to.unwrap_or(u64::MAX).min(self.timeline.end);
+        if start >= end {
+            let [start, end, whole] = [start, end, self.timeline.end].map(short);
+            return Err(format!("there is no time from {start} to {end}: the run lasts {whole}"));
+        }
+        Ok((start, end))
+    }
+
     /// The timeline with the wanted time and components.
     fn model(&self, options: &Options) -> Result<Timeline, String> {
-        let (start, end) = focus::window(&self.timeline, options)?;
+        let (start, end) = self.check_period(options)?;
         let mut model =
             Timeline { title: self.title(options), subtitle: String::new(), start, end, ..self.timeline.clone() };
         count_losses(&mut model, &self.account);
+        for span in model.lanes.iter_mut().flat_map(|lane| &mut lane.spans) {
+            if span.kind == SpanKind::Command {
+                span.label = shorten_command(&span.label);
+            }
+        }
         model.pod_groups = options.by.unwrap_or(model.pod_groups);
         if options.detail != Detail::High {
             model
@@ -262,9 +276,9 @@ impl Known {
     }
 
     fn chart(&self, options: &Options) -> Result<Chart, String> {
-        let (start, end) = focus::window(&self.timeline, options)?;
+        let (start, end) = self.check_period(options)?;
         let mut panels = match options.kind {
-            Kind::Replicas => panels::replicas(&self.workloads, &self.account, self.timeline.end),
+            Kind::Replicas => panels::replicas(&self.workloads, self.timeline.end),
             Kind::Nodes => nodes::panels(&self.nodes, options, (start, end))?,
             Kind::Queues => panels::queues(&self.queues, self.timeline.end),
             Kind::Losses => panels::losses(&self.losses, &self.account, (start, end), &self.panels),
@@ -316,6 +330,11 @@ impl Known {
             _ => cascade::scene(&story, &title, theme, height),
         })
     }
+}
+
+/// `kubectl create secret`. Flags, further operands and the input may have the value of a Secret.
+fn shorten_command(line: &str) -> String {
+    Vec::from_iter(line.split_whitespace().take(3).take_while(|word| !word.starts_with('-'))).join(" ")
 }
 
 /// Whether a failure is one with which a healthy controller finds that its cache is behind, and tries again.

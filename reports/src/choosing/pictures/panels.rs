@@ -6,7 +6,7 @@ use crate::choosing::from_trace::losses::{self, LossPeriod};
 use crate::choosing::from_trace::queues::Queue;
 use crate::choosing::from_trace::replicas::{Step, Workload};
 use crate::layout::series::{Hue, Line, Panel, Period, Point, Unit};
-use crate::reading::account::{self, Account, Traffic};
+use crate::reading::account::{Account, Traffic};
 
 /// Most points of a line.
 const POINTS: usize = 1_200;
@@ -16,22 +16,13 @@ fn panel(name: &str, title: String, detail: &str, lines: Vec<Line>) -> Panel {
 }
 
 /// A panel for each workload, in its colour.
-pub(super) fn replicas(traced: &[Workload], account: &Account, end: u64) -> Vec<Panel> {
-    let mut known: BTreeMap<String, &account::Workload> =
-        account.workloads.iter().map(|workload| (workload.subject.to_string(), workload)).collect();
-    let mut panels: Vec<Panel> =
-        traced.iter().map(|workload| pods(workload, known.remove(&workload.name), end)).collect();
-
-    known.retain(|_, workload| matches!(workload.pods.changes(), [_, .., (_, last)] if last.desired.is_some()));
-    for (name, workload) in known {
-        panels.push(pods(&Workload { name, number: None, steps: Vec::new() }, Some(workload), end));
-    }
-    panels
+pub(super) fn replicas(workloads: &[Workload], end: u64) -> Vec<Panel> {
+    workloads.iter().map(|workload| pods(workload, end)).collect()
 }
 
-fn pods(traced: &Workload, known: Option<&account::Workload>, end: u64) -> Panel {
-    let numbers = known.map_or_else(|| traced.steps.clone(), numbers);
-    let hue = traced.number.map_or(Hue::Plain, Hue::workload);
+fn pods(workload: &Workload, end: u64) -> Panel {
+    let numbers = &workload.steps;
+    let hue = workload.number.map_or(Hue::Plain, Hue::workload);
     let line = |statistic: &str, hue, light, points| Line {
         statistic: statistic.to_owned(),
         hue,
@@ -40,35 +31,13 @@ fn pods(traced: &Workload, known: Option<&account::Workload>, end: u64) -> Panel
         ..Line::default()
     };
 
-    let mut lines = vec![line("wanted", Hue::Wanted, false, steps(&numbers, end, |step| step.wanted))];
+    let mut lines = vec![line("wanted", Hue::Wanted, false, steps(numbers, end, |step| step.wanted))];
     // The trace does not count the pods that are older than the script.
-    if !traced.steps.is_empty() && numbers.first().is_some_and(|first| first.ready == 0) {
-        let existing = list_existing(traced, known);
-        lines.push(line("existing", hue, true, steps(&existing, end, |step| Some(step.current))));
+    if numbers.first().is_some_and(|first| first.ready == 0) {
+        lines.push(line("existing", hue, true, steps(numbers, end, |step| Some(step.current))));
     }
-    lines.push(line("ready", hue, false, steps(&numbers, end, |step| Some(step.ready))));
-    panel("replicas", traced.name.clone(), "pods", lines)
-}
-
-/// A trace tells the owner of a pod by its name, which is wrong once a pod has been adopted or released.
-fn list_existing(traced: &Workload, known: Option<&account::Workload>) -> Vec<Step> {
-    let owned = known.map_or(&[][..], |known| known.owned.changes());
-    let mut steps = traced.steps.clone();
-    steps.retain(|step| owned.first().is_none_or(|(first, _)| step.at < *first));
-    for (at, count) in owned {
-        steps.push(Step { at: *at, current: count.unsigned_abs() as u32, ..Step::default() });
-    }
-    steps
-}
-
-fn numbers(workload: &account::Workload) -> Vec<Step> {
-    let steps = workload.pods.changes().iter().map(|(at, pods)| Step {
-        at: *at,
-        wanted: pods.desired.and_then(|desired| desired.try_into().ok()),
-        ready: pods.available.try_into().unwrap_or(0),
-        ..Step::default()
-    });
-    steps.collect()
+    lines.push(line("ready", hue, false, steps(numbers, end, |step| Some(step.ready))));
+    panel("replicas", workload.name.clone(), "pods", lines)
 }
 
 /// Values that stay constant until the next one.

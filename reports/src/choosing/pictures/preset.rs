@@ -1,6 +1,8 @@
 //! The kinds of pictures as the rows of a figure.
 
-use super::{Detail, Kind, Known, Options, fitted};
+use indexmap::IndexMap;
+
+use super::{Detail, Kind, Known, Options, chosen, fitted, missing};
 use crate::choosing::drawing::figure::{Extras, Preset};
 
 impl Known {
@@ -11,33 +13,65 @@ impl Known {
     /// As [`Known::scene`].
     #[doc(hidden)]
     pub fn extras(&self, options: &Options, is_scoped: bool) -> Result<Extras, String> {
-        let is_unbounded = options.detail == Detail::High;
-        if !matches!(options.kind, Kind::Timeline | Kind::Pods) {
-            let chart = self.chart(options)?;
-            let rows = chart.panels.iter().map(|panel| (panel.title.clone(), fitted::change(panel).saturating_add(1)));
-            let preset = Preset {
-                shown: (chart.start, chart.end),
-                rows: rows.collect(),
-                most_rows: usize::MAX,
-                bands: chart.bands,
-                is_unbounded,
-                ..Preset::default()
-            };
-            return Ok(Extras { lanes: Vec::new(), panels: chart.panels, preset: Some(preset) });
-        }
-
-        let model = self.model(options)?;
-        let shown = (model.start, model.end);
-        let is_limited = is_scoped || !options.lanes.is_empty();
-        let preset = Preset {
+        let (start, end) = self.check_period(options)?;
+        let shown = (start, options.to.unwrap_or(end));
+        let mut extras = Extras::default();
+        let mut preset = Preset {
             shown,
-            rows: model.lanes.iter().map(|lane| (lane.name.clone(), fitted::interest(lane, shown) as u64)).collect(),
-            most_rows: if options.detail == Detail::Low { fitted::FEW } else { usize::MAX },
-            has_pods: true,
-            pods: is_limited.then(|| model.pods.into_iter().map(|pod| pod.name).collect()),
-            bands: model.bands,
-            is_unbounded,
+            most_rows: usize::MAX,
+            bands: self.timeline.bands.clone(),
+            is_unbounded: options.detail == Detail::High,
+            ..Preset::default()
         };
-        Ok(Extras { lanes: model.lanes, panels: Vec::new(), preset: Some(preset) })
+        preset.bands.retain(|band| band.start <= end && band.end >= start);
+
+        match options.kind {
+            Kind::Timeline | Kind::Pods => {
+                let model = self.model(options)?;
+                for lane in &model.lanes {
+                    preset.rows.push((lane.name.clone(), fitted::interest(lane, shown) as u64));
+                }
+                if options.detail == Detail::Low {
+                    preset.most_rows = fitted::FEW;
+                }
+                if is_scoped || !options.lanes.is_empty() {
+                    preset.pods = Some(model.pods.into_iter().map(|pod| pod.name).collect());
+                }
+                preset.has_pods = true;
+                // Only the lanes of single requests can be limited to an object, and show every retry.
+                preset.has_default_rows = options.kind == Kind::Timeline && !is_scoped && !preset.is_unbounded;
+                extras.lanes = model.lanes;
+            }
+            Kind::Replicas => {
+                preset.rows = self.list_workloads(shown);
+                if preset.rows.is_empty() {
+                    return Err(missing(options.kind));
+                }
+                let is_chosen =
+                    chosen(&options.lanes, preset.rows.iter().map(|row| row.0.clone()).collect(), "workloads")?;
+                preset.rows.retain(|(name, _)| is_chosen(name));
+            }
+            _ => {
+                extras.panels = self.chart(options)?.panels;
+                for panel in &extras.panels {
+                    preset.rows.push((panel.title.clone(), fitted::change(panel).saturating_add(1)));
+                }
+            }
+        }
+        Ok(Extras { preset: Some(preset), ..extras })
+    }
+
+    /// The workloads that the run has written or changed. Those that change in a period have the weight 2, others 1.
+    fn list_workloads(&self, (start, end): (u64, u64)) -> Vec<(String, u64)> {
+        let mut weights: IndexMap<String, u64> = self.workloads.iter().map(|it| (it.name.clone(), 1)).collect();
+        for workload in &self.account.workloads {
+            let name = workload.subject.to_string();
+            let changes = workload.pods.changes();
+            if weights.contains_key(&name) || matches!(changes, [_, .., (_, last)] if last.desired.is_some()) {
+                let has_changed = changes.iter().any(|(at, _)| start < *at && *at < end);
+                weights.insert(name, 1 + u64::from(has_changed));
+            }
+        }
+        Vec::from_iter(weights)
     }
 }

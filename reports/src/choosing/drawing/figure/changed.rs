@@ -30,6 +30,11 @@ pub(super) fn choose_rows(catalogue: &Catalogue<'_>, room: Room) -> Vec<Rows> {
     let mut kinds = rows::list_changed(choice);
     kinds.push(catalogue.changed_fields.iter().map(|field| field.row.clone()).collect());
     kinds.push(pods.list_failing_probes());
+    if !room.brief && catalogue.run.extras.preset.as_ref().is_some_and(|preset| preset.has_default_rows) {
+        let mut components = rows::list_controllers(choice);
+        components.extend(["kubelets", "etcd"].map(str::to_owned));
+        kinds.push(components);
+    }
     for turn in 0..MAX_ALIKE {
         for name in kinds.iter().filter_map(|kind| kind.get(turn)) {
             selection.add_together(std::slice::from_ref(name));

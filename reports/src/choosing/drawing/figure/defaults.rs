@@ -30,7 +30,7 @@ pub(super) fn complete(
     room: Room,
 ) -> Description {
     let first = &catalogues[0];
-    let preset = first.run.extras.preset.as_ref();
+    let preset = first.run.extras.find_own_rows();
     let is_single = catalogues.len() == 1;
     let mut full = Description { lanes: Vec::new(), ..given.clone() };
 

@@ -222,6 +222,9 @@ impl Finder<'_> {
         let parts = || catalogue.select(&format!("{row} / *")).unwrap_or_default();
 
         let found = or_else(self.among(&rows, words), || self.among(&parts(), words));
+        // The kind `timeline` also has the single requests of a component, in a second row of the same name.
+        let namesakes = catalogue.places().filter(|it| catalogue.paths[*it] == catalogue.paths[rows[0]]);
+        let found = or_else(found, || self.among(&Vec::from_iter(namesakes), words));
         if found.is_empty() {
             let known = names_in(catalogue, &[rows, parts()].concat());
             return Err(FigureError::NoEventInRow { row: row.to_owned(), name: words.to_owned(), known });

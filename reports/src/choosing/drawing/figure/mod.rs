@@ -91,6 +91,17 @@ pub struct Preset {
     pub bands: Vec<Band>,
     /// Whether the figure becomes as high as necessary.
     pub is_unbounded: bool,
+    /// Whether the figure has the default rows and those of the components that handle pods. `rows` are then
+    /// drawn on request.
+    #[doc(hidden)]
+    pub has_default_rows: bool,
+}
+
+impl Extras {
+    /// The preset, if its rows replace the default ones.
+    fn find_own_rows(&self) -> Option<&Preset> {
+        self.preset.as_ref().filter(|preset| !preset.has_default_rows)
+    }
 }
 
 /// A figure that is laid out.

@@ -39,10 +39,13 @@ impl<'a> Catalogue<'a> {
         let own = rows::catalogue(choice);
         let further = further_entries(run, choice);
 
-        // Of two rows with one name, a kind of chart shows its own.
-        let (mut entries, mut rest) = if run.extras.preset.is_some() { (further, own) } else { (own, further) };
-        let taken: BTreeSet<&str> = entries.iter().filter(|it| it.pod.is_none()).map(|it| it.name.as_str()).collect();
-        rest.retain(|entry| entry.pod.is_some() || !taken.contains(entry.name.as_str()));
+        // Of two rows with one name, a kind of chart shows its own. With the default rows, its own still have events.
+        let has_own_rows = run.extras.find_own_rows().is_some();
+        let (mut entries, mut rest) = if has_own_rows { (further, own) } else { (own, further) };
+        if has_own_rows || run.extras.preset.is_none() {
+            let taken = BTreeSet::from_iter(entries.iter().filter(|it| it.pod.is_none()).map(|it| it.name.as_str()));
+            rest.retain(|entry| entry.pod.is_some() || !taken.contains(entry.name.as_str()));
+        }
         let outputs = choice.facts.account.repeated_commands.len();
         entries.splice(0..0, rows::list_outputs(choice));
         let fallbacks = entries.len();
@@ -127,8 +130,10 @@ impl<'a> Catalogue<'a> {
             return Ok(found);
         }
 
-        if self.run.extras.panels.iter().any(|panel| panel.title == name) {
-            let rows: Vec<usize> = self.places().filter(|place| self.entries[*place].also == [name]).collect();
+        // In the kind `replicas`, `deployment/web` means the numbers of its pods, and not each of them.
+        let is_of_kind = self.run.extras.preset.iter().flat_map(|preset| &preset.rows).any(|row| row.0 == name);
+        if is_of_kind || self.run.extras.panels.iter().any(|panel| panel.title == name) {
+            let rows = Vec::from_iter(self.places().filter(|it| self.entries[*it].also.iter().any(|own| own == name)));
             if !rows.is_empty() {
                 return Ok(rows);
             }

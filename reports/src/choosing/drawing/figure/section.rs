@@ -72,7 +72,7 @@ impl<'a> Section<'a> {
         }
         section.name_lone_parts();
         section.name_fields();
-        if catalogue.run.extras.preset.is_none() {
+        if catalogue.run.extras.find_own_rows().is_none() {
             rows::name_goal_once(&mut section.chart.rows);
             if description.arrows.is_empty() {
                 section.number_steps();

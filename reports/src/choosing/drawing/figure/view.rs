@@ -25,8 +25,8 @@ impl<'a> View<'a> {
     pub fn between(run: &'a Run<'a>, (from, to): Range) -> View<'a> {
         let own = run.lessons.frame(from, to);
         let frame = match &run.extras.preset {
-            Some(preset) => Frame { mark: own.mark, ..Frame::exactly(preset.shown) },
-            None => own,
+            Some(preset) if preset.shown != own.shown => Frame { mark: own.mark, ..Frame::exactly(preset.shown) },
+            _ => own,
         };
         View { run, frame }
     }
@@ -51,7 +51,8 @@ impl<'a> View<'a> {
         let narrow = view.clone();
         let mut fewest = view.lacks(&description, letters);
         for period in [(start, last), (first, end), (first, last)] {
-            if fewest == 0 || run.extras.preset.is_some() {
+            // The panels of a kind have values only in its time.
+            if fewest == 0 || run.extras.preset.is_some() && !run.extras.panels.is_empty() {
                 break;
             }
             let wider = View { frame: narrow.frame.including(period), ..narrow.clone() };

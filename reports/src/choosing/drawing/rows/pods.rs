@@ -14,6 +14,7 @@ use crate::choosing::drawing::words::count;
 use crate::choosing::drawing::{Period, within};
 use crate::painting::canvas::RowSubject;
 use crate::painting::short_names::shorten_pods;
+use crate::reading::account::Subject;
 use crate::reading::account::details::Role;
 
 /// The pods that have had the name of one. They share a row.
@@ -53,6 +54,7 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
         if workload.kind != Kind::Pod || workload.pods_in(choice.frame.shown).count() != 1 {
             let entry = Entry::new(numbers_name(workload), || numbers(choice, workload));
             let entry = entry.also(format!("pods of {}", workload.name()));
+            let entry = entry.also(Subject::new(workload.kind.name(), &workload.key).to_string());
             entries.push(if workload.is_system() || workload.kind == Kind::Pod {
                 entry
             } else {

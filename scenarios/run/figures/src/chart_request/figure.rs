@@ -330,8 +330,7 @@ impl FigureRequest {
             self.add_kind(&mut material, run, is_compared)?;
         } else if self.description.has_rows() {
             let known = self.request().known(run, name, None).map_err(ChartError::Run)?;
-            let whole = Options { from: Some(0), to: run.end(), ..Options::default() };
-            let lanes = known.extras(&whole, false).map_err(ChartError::Run)?.lanes;
+            let lanes = known.extras(&Options::default(), false).map_err(ChartError::Run)?.lanes;
             material.extras = Extras { lanes, panels: run.panels(), preset: None };
         }
         Ok(material)
@@ -353,19 +352,26 @@ impl FigureRequest {
             None if has_summary && request.lanes.is_empty() => None,
             None => Some(subject(kind).to_owned()),
         };
-        material.by = matches!(kind, Kind::Timeline | Kind::Pods).then_some(known.timeline.pod_groups);
 
         let (mut from, mut to) = material.run().range(&self.description)?;
-        if is_compared {
+        // Panels have values only in the time that is shown, so that cannot grow later to include an event.
+        let names_events = Description { rows: None, lanes: Vec::new(), ..self.description.clone() }.names_anything();
+        if !has_summary && (is_compared || names_events) || is_compared && self.detail == Detail::High {
             from = from.or(Some(0));
             to = to.or(run.end());
-        } else if has_summary && scope.is_none() && self.detail != Detail::High && to.is_none() {
-            from = from.or_else(|| Some(material.chart_data.start()));
+        } else if scope.is_some() || self.detail == Detail::High {
+            from = from.or(Some(0));
         }
+        let (start, end) = material.chart_data.choose_period(from, to);
+        let from = Some(start);
+        let to = Some(end);
 
         let lanes = if self.has_lanes_as_rows() { Vec::new() } else { request.lanes };
         let options = Options { kind, from, to, lanes, detail: self.detail, size: self.size, ..Options::default() };
         material.extras = known.extras(&options, scope.is_some()).map_err(ChartError::Run)?;
+        if material.extras.preset.as_ref().is_some_and(|preset| preset.has_pods && !preset.has_default_rows) {
+            material.by = Some(known.timeline.pod_groups);
+        }
         Ok(())
     }
 

@@ -375,7 +375,7 @@ fn subject(kind: Kind) -> &'static str {
     match kind {
         Kind::Timeline | Kind::Cascade | Kind::Waterfall => "What each component did",
         Kind::Pods => "The state of each pod",
-        Kind::Replicas => "Wanted, existing and ready pods",
+        Kind::Replicas => "The pods of each workload",
         Kind::Nodes => "The use of each node",
         Kind::Queues => "What waits, and how much",
         Kind::Losses => "Lost requests",
