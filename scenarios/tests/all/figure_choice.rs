@@ -1,5 +1,8 @@
 //! The pictures that `chart --choose` and the review page offer, and the texts below them.
 
+use std::collections::BTreeSet;
+
+use crate::figure_rows::texts;
 use crate::folder::Folder;
 
 const SCRIPT: &str = r#"cluster(#{ nodes: 2 });
@@ -104,6 +107,20 @@ fn each_text_of_a_run_draws_its_picture_again() {
         of_files.push(folder.read("figure.svg"));
     }
     assert_same(&offers, &shown, &of_files);
+}
+
+#[test]
+fn each_timeline_is_offered_once_and_with_the_rows_of_its_description() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("a.rhai", SCRIPT);
+    folder.run("run a.rhai --format trace,csv").ends(0);
+    folder.run("chart --choose").ends(0);
+    let offers = read_offers(&folder.read("out/a/pictures.html"));
+
+    let described = folder.run("chart --describe").ends(0).stdout;
+    assert!(offers[0].toml.starts_with("rows = [") && described.contains(&offers[0].toml), "{}", offers[0].toml);
+    let shown = BTreeSet::from_iter(offers.iter().map(|offer| texts(&read_embedded(offer))));
+    assert_eq!(shown.len(), offers.len());
 }
 
 #[test]

@@ -37,7 +37,7 @@ pub fn write_page(name: &str, offers: &Offers) -> String {
          <link rel=\"icon\" href=\"data:,\">\n<style>\n{}{STYLE}</style>\n</head>\n<body>\n\
          <main class=\"page choice\">\n<h1>Pictures of {name}</h1>\n\
          <p>To get a picture, paste its text at the end of the script or lesson, or save it as a file for \
-         <code>wavetank chart --figure FILE</code>. Then add your own <code>title</code>.</p>\n{}</main>\n\
+         <code>wavetank chart --figure FILE</code>. Then delete rows and add a <code>title</code>.</p>\n{}</main>\n\
          <script>\n{}</script>\n</body>\n</html>\n",
         include_str!("style.css"),
         write_offers(offers, None, &embed),

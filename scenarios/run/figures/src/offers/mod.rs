@@ -1,7 +1,7 @@
 //! The pictures that fit a run, for an author to choose from. Each kind is drawn, and offered if it has something to
 //! show. The order is always the same: nothing is ranked.
 //!
-//! A picture is drawn from exactly the request that its texts state, so pasting a text gives that picture.
+//! The texts of a picture state its request and its rows, so pasting a text gives that picture.
 //!
 //! * `loaded` – the run, read once; `search` – the requests that are tried; `texts` – a request as text to paste.
 
@@ -39,6 +39,8 @@ pub struct Offer {
     /// The names that its description can use in `rows`, and as events.
     pub rows: Vec<String>,
     pub events: Vec<String>,
+    /// The texts that it shows, sorted.
+    labels: Vec<String>,
 }
 
 impl Offers {

@@ -1,8 +1,10 @@
 //! Tries each kind of figure on a run, with objects, moments and participants from that run.
 
+use std::collections::BTreeSet;
+
 use simulation::duration;
 use wavetank_reports::drawing::ChangedWorkload;
-use wavetank_reports::drawing::figure::{Diagram, Extras, Figure, FigureError, Note, Run};
+use wavetank_reports::drawing::figure::{Description, Diagram, Extras, Figure, FigureError, Note, Run};
 use wavetank_reports::pictures::{Kind, Options};
 use wavetank_reports::{Theme, canvas};
 
@@ -82,7 +84,7 @@ impl<'a> Search<'a> {
                 offers.empty.push(kind);
             }
             for offer in found {
-                if offers.pictures.iter().all(|earlier| earlier.svg != offer.svg) {
+                if offers.pictures.iter().all(|earlier| !repeats(&offer, earlier)) {
                     offers.pictures.push(offer);
                 }
             }
@@ -95,7 +97,6 @@ impl<'a> Search<'a> {
         let requests = match kind {
             AnyKind::Architecture => return Ok(Vec::from_iter(self.draw_film(request))),
             _ if shows_moments(kind) => return self.try_moments(request),
-            AnyKind::Diagram(Diagram::Sequence) => Vec::from_iter(self.name_participants(request)),
             AnyKind::Diagram(Diagram::Scheduling) => self.name_workloads(request, |_| true),
             AnyKind::Still(Kind::Cascade | Kind::Waterfall) => self.name_workloads(request, |it| it.has_new_ready_pod),
             AnyKind::Still(kind) if !self.has_moving_rows(kind) => Vec::new(),
@@ -143,12 +144,6 @@ impl<'a> Search<'a> {
             ..request.clone()
         };
         self.workloads.iter().filter(|workload| test(workload)).map(name).collect()
-    }
-
-    /// The request with the participants that the diagram has by default, so that the author can delete some.
-    fn name_participants(&self, mut request: FigureRequest) -> Option<FigureRequest> {
-        request.description.rows = self.lay_out(&request).ok()?.description.rows;
-        Some(request)
     }
 
     /// Whether a kind with a time axis has a row that changes in the period.
@@ -218,10 +213,19 @@ impl<'a> Search<'a> {
         request.figure(self.run, self.name, self.theme)
     }
 
-    fn draw(&self, request: FigureRequest) -> Result<Offer, ChartError> {
-        let Figure { scene, rows, events, .. } = self.lay_out(&request)?;
+    /// The offer's request names the rows that the rules have chosen, so that the author can edit them.
+    fn draw(&self, mut request: FigureRequest) -> Result<Offer, ChartError> {
+        let Figure { scene, description, rows, events, .. } = self.lay_out(&request)?;
+        if description.rows.is_some() {
+            // The rules choose these keys only together with the rows.
+            let Description { rows, by, colors, cut, .. } = description;
+            request.description = Description { rows, by, colors, cut, ..request.description };
+        }
+
+        let mut labels = Vec::from_iter(scene.text_boxes().into_iter().map(|(text, _)| text.to_owned()));
+        labels.sort_unstable();
         let svg = canvas::svg(&scene).map_err(|error| ChartError::Run(error.to_string()))?;
-        Ok(Offer { request, svg, text: scene.description, rows, events })
+        Ok(Offer { request, svg, text: scene.description, rows, events, labels })
     }
 
     fn draw_film(&self, request: FigureRequest) -> Option<Offer> {
@@ -233,8 +237,22 @@ impl<'a> Search<'a> {
             text: film.description(),
             rows: Vec::new(),
             events: Vec::new(),
+            labels: Vec::new(),
         })
     }
+}
+
+/// Whether two offers are one picture to a reader: they have the same words, or the same rows in the same groups.
+fn repeats(offer: &Offer, earlier: &Offer) -> bool {
+    let one = &offer.request;
+    let other = &earlier.request;
+    let has_same_rows =
+        has_axis(one.chosen_kind()) && one.description.by == other.description.by && list_rows(one) == list_rows(other);
+    has_same_rows || offer.labels == earlier.labels
+}
+
+fn list_rows(request: &FigureRequest) -> BTreeSet<&str> {
+    request.description.rows.iter().flatten().map(|rows| rows.row.as_str()).collect()
 }
 
 fn make_moment(event: &str, text: &str) -> Note {

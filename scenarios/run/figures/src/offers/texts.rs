@@ -3,7 +3,7 @@
 use wavetank_reports::pictures::Kind;
 
 use super::Offer;
-use crate::chart_request::{AnyKind, FigureRequest};
+use crate::chart_request::AnyKind;
 use crate::figure_text::{Syntax, list_keys};
 
 impl Offer {
@@ -14,32 +14,25 @@ impl Offer {
 
     /// A statement of a script.
     pub fn write_call(&self) -> String {
-        format!("chart(#{{ {} }});", list_some_keys(&self.request, Syntax::Script).join(", "))
+        format!("chart(#{{ {} }});", list_keys(&self.request, Syntax::Script).join(", "))
     }
 
     /// A directive of a lesson.
     pub fn write_directive(&self) -> String {
         // A heading must not end the comment.
-        let keys = list_some_keys(&self.request, Syntax::Script).join(", ").replace("-->", "--\\u003e");
+        let keys = list_keys(&self.request, Syntax::Script).join(", ").replace("-->", "--\\u003e");
         format!("<!-- wavetank: chart: {keys} -->")
     }
 
     /// The content of a TOML file.
     pub fn write_file(&self) -> String {
-        list_some_keys(&self.request, Syntax::Toml).join("\n")
+        list_keys(&self.request, Syntax::Toml).join("\n")
     }
 
     /// The table `picture` of a course's rule, whose figure begins with its section anyway.
     pub fn write_rule_table(&self) -> String {
         let mut request = self.request.clone();
         request.description.from = None;
-        format!("[course.rules.picture]\n{}", list_some_keys(&request, Syntax::Toml).join("\n"))
+        format!("[course.rules.picture]\n{}", list_keys(&request, Syntax::Toml).join("\n"))
     }
-}
-
-/// A directive needs a key, and so does a reader who wants to add one.
-fn list_some_keys(request: &FigureRequest, syntax: Syntax) -> Vec<String> {
-    let keys = list_keys(request, syntax);
-    let sign = if syntax == Syntax::Script { ":" } else { " =" };
-    if keys.is_empty() { vec![format!("size{sign} \"{}\"", request.size.as_str())] } else { keys }
 }
