@@ -21,7 +21,7 @@ use super::{choose, figure};
 /// The arguments of `wavetank chart`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Without --kind, the chart shows what has changed in the run, and its subtitle sums it up. To choose the rows, \
+Without --kind, the chart shows what has changed in the run. To choose the rows, \
 brackets and notes yourself, save the output of --describe in a file, edit the file, and pass it to --figure.
 
 Kinds:
@@ -81,7 +81,7 @@ pub(super) struct ChartArgs {
     /// Title of the figure; "" leaves the title out [default: the heading, mark or first comment]
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
-    /// Line below the title [default: the start of the run's summary]
+    /// Line below the title [default: none]
     #[arg(long, value_name = "TEXT")]
     subtitle: Option<String>,
     /// Where the chart starts: a time such as 12s, the text of a `mark(…)` in the script, or an event [default: the

@@ -105,7 +105,9 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
         title: format!("{} under {}", script.stem(), counted(variants.len(), "configuration")),
         variants: Vec::new(),
     };
-    let request = figure::read(args.figure.as_deref())?;
+    let mut request = figure::read(args.figure.as_deref())?;
+    // Without an author, the subtitle says in which counts the runs differ.
+    request.description.has_finding_below |= args.figure.is_none();
     let mut materials = Vec::new();
     let mut assumptions = Assumptions::default();
     for (name, options) in variants {

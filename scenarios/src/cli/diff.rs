@@ -126,6 +126,8 @@ pub(super) fn diff(args: &DiffArgs) -> CommandResult {
 
 fn drawn(args: &DiffArgs, runs: &[Stored; 2], names: [&str; 2]) -> Result<(FigureRequest, Figure), CommandError> {
     let mut request = figure::read(args.figure.as_deref())?;
+    // Without an author, the subtitle says in which counts the runs differ.
+    request.description.has_finding_below |= args.figure.is_none();
     request.dark |= args.dark;
     request.size = args.size.unwrap_or(request.size);
 

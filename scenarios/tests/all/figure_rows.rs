@@ -156,13 +156,14 @@ fn measures_of_any_sign_and_size_are_drawn() {
 #[test]
 fn failures_that_emerge_are_named() {
     let overload = r#"traffic("service/web", #{ rps: 100, service_time: "100ms", concurrency: 1, queue: 2 });
-        run_for("5s"); chart();"#;
+        run_for("5s"); chart(#{ subtitle: true });"#;
     draws("overload", &format!("{WEB}run_for(\"10s\");{overload}"), &["requests lost (overloaded)"]);
 
     let polling = r#"cluster(#{ nodes: 2, api_server: #{ cpu: 1, memory: "300Mi" } });
         kubectl("create deployment poller --image=nginx:1.27 --replicas=200");
         kubectl("create clusterrolebinding poller --clusterrole=view --serviceaccount=default:default");
-        run_for("30s"); api_clients("deployment/poller", #{ list: "pods", every: "2s" }); run_for("30s"); chart();"#;
+        run_for("30s"); api_clients("deployment/poller", #{ list: "pods", every: "2s" }); run_for("30s");
+        chart(#{ subtitle: true });"#;
     draws("server", polling, &["out of memory", "memory of the API server"]);
 }
 
@@ -190,7 +191,8 @@ fn a_leader_that_stops_in_order_hands_over_and_a_missing_one_is_an_error() {
     let script = format!(r#"{start} terminate(leader("kube-scheduler")); run_for("10s"); chart();"#);
     assert!(!draws("release", &script, &["|held by scheduler-1|", "|released|"]).contains("run out"));
 
-    let at_once = r#"cluster(#{ nodes: 1, schedulers: 2 }); crash(leader("kube-scheduler")); run_for("25s"); chart();"#;
+    let at_once = r#"cluster(#{ nodes: 1, schedulers: 2 }); crash(leader("kube-scheduler")); run_for("25s");
+        chart(#{ subtitle: true });"#;
     draws("at-once", at_once, &["kube-scheduler: without a leader for"]);
 
     let folder = Folder::new("rows-leader");
@@ -235,7 +237,7 @@ fn a_pod_that_cannot_start_says_what_it_lacks() {
     let script = r#"cluster(#{ nodes: 1 });
         apply(`{ apiVersion: v1, kind: Pod, metadata: { name: web },
             spec: { containers: [{ name: a, image: "nginx:1.27", envFrom: [{ configMapRef: { name: cfg } }] }] } }`);
-        run_for("30s"); kubectl("create configmap cfg"); run_for("20s"); chart();"#;
+        run_for("30s"); kubectl("create configmap cfg"); run_for("20s"); chart(#{ subtitle: true });"#;
     draws("config", script, &["pod/web: failing for 38 s (CreateContainerConfigError)", "|cannot start: configmap"]);
 }
 
@@ -243,7 +245,7 @@ fn a_pod_that_cannot_start_says_what_it_lacks() {
 fn an_outage_of_the_api_server_is_not_blamed_for_a_crashed_container() {
     let script = r#"traffic("service/web", #{ rps: 50 }); run_for("3s");
         let down = crash("kube-apiserver"); run_for("10s");
-        kill_container("deployment/web"); run_for("20s"); down.end(); run_for("30s"); chart();"#;
+        kill_container("deployment/web"); run_for("20s"); down.end(); run_for("30s"); chart(#{ subtitle: true });"#;
     let texts = draws("bystander", &format!("{WEB}{script}"), &["|restart|", "|exit 137|"]);
     assert!(!texts.contains("” led to"), "{texts}");
 }
@@ -252,7 +254,7 @@ fn an_outage_of_the_api_server_is_not_blamed_for_a_crashed_container() {
 fn a_resumed_rollout_updates_its_replicas() {
     let script = r#"mark("update"); kubectl("set image deployment/web nginx=nginx:1.27");
         kubectl("rollout pause deployment/web"); run_for("10s");
-        kubectl("rollout resume deployment/web"); run_for("10s"); chart();"#;
+        kubectl("rollout resume deployment/web"); run_for("10s"); chart(#{ subtitle: true });"#;
     draws(
         "resume",
         &format!("{WEB}{script}"),

@@ -115,6 +115,7 @@ mod shown_outputs;
 mod shrinking;
 mod site_text;
 mod sleeping_controllers;
+mod slide_figures;
 mod snapshot_times;
 mod snapshot_values;
 mod snapshots;

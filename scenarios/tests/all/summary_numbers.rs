@@ -160,7 +160,8 @@ fn play(name: &str, seed: u64, replicas: u64, preparation: &str, action: &str) -
     // These count the pods of the set-up too, which the subtitle leaves out.
     whole_run.retain(|sentence| !sentence.contains(" new pod"));
     let mut sentences = whole_run;
-    for line in folder.run("chart --run run --describe").ends(0).stdout.lines() {
+    folder.write("figure.toml", "subtitle = true");
+    for line in folder.run("chart --run run --figure figure.toml --describe").ends(0).stdout.lines() {
         if let Some(("subtitle", text)) = line.split_once(" = ") {
             sentences.extend(text.trim_matches('"').split(" · ").map(str::to_owned));
         }

@@ -1,6 +1,6 @@
 //! A chart has its author's title, and the rows that have changed.
 
-use crate::figure_rows::{assert_has, texts};
+use crate::figure_rows::texts;
 use crate::folder::Folder;
 
 const WEB: &str = r#"cluster(#{ nodes: 2, etcd: 3, api_servers: 2 });
@@ -95,12 +95,11 @@ fn the_rows_are_what_has_changed() {
 }
 
 #[test]
-fn the_axis_is_cut_only_for_narrow_changes_and_names_its_zero() {
+fn the_axis_is_cut_only_for_narrow_changes() {
     for (pause, is_cut) in [("30s", false), ("30m", true)] {
         let folder = Folder::new("titles-cut");
         play(&folder, "a.rhai", &format!(r#"{WEB}{SCALE} run_for("{pause}"); {UPDATE}"#));
         let svg = draw(&folder, &[]);
         assert_eq!(texts(&svg).contains(" cut out|"), is_cut, "{}", texts(&svg));
-        assert_has(&svg, &["0s is 10.", "s in the transcript"]);
     }
 }

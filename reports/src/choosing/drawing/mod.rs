@@ -64,6 +64,10 @@ pub struct Look {
     /// Whether the axis counts from the start of the script, as a clock beside it does, and not from the first mark.
     #[doc(hidden)]
     pub has_script_time: bool,
+    /// Whether it is the chart that a run writes beside its transcript. Only that has a generated subtitle and bracket
+    /// without being asked, and says where its zero is in the transcript.
+    #[doc(hidden)]
+    pub is_beside_transcript: bool,
     /// The title if there is no `title`. Unlike that, it keeps the subtitle.
     heading: Option<String>,
 }
@@ -206,7 +210,7 @@ impl ChartData {
         let run = Run { name: "", lessons: self, extras: &Extras::default() };
         let description = Description {
             title: look.title.clone().or(look.heading.clone()),
-            has_finding_below: look.title.is_none(),
+            has_finding_below: look.is_beside_transcript && look.title.is_none(),
             ..Description::default()
         };
 

@@ -10,6 +10,7 @@ mod classes;
 mod clip;
 mod gif;
 mod glyphs;
+mod hatch;
 mod paint;
 mod pdf;
 mod pdf_fonts;

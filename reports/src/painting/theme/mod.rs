@@ -4,8 +4,9 @@
 //! greys for inactive states.
 //!
 //! * `style` – what an author changes: palette, typeface and words; `words` – translates labels; `numbers` – their
-//!   numbers and units; `framing` – what fits a figure to its place.
+//!   numbers and units; `framing` – what fits a figure to its place; `fills` – bars and areas.
 
+mod fills;
 mod framing;
 mod numbers;
 mod style;
@@ -13,6 +14,7 @@ mod words;
 
 use std::sync::Arc;
 
+pub(crate) use self::fills::{Fill, Hatch};
 #[doc(hidden)]
 pub use self::framing::Framing;
 pub(crate) use self::numbers::words_with_units;
@@ -301,7 +303,7 @@ impl Theme {
             Tone::Creating => self.color(tone.name(), self.neutral(0xB0DCF8, 0x35708F)),
             Tone::Chosen => self.span(SpanKind::Leader),
             Tone::BackOff => self.pod(PodState::BackOff),
-            Tone::Waiting => self.color(tone.name(), self.neutral(0xA2ADBA, 0x66727F)),
+            Tone::Waiting => self.color(tone.name(), self.neutral(0xA2ADBA, 0x4C5763)),
             Tone::Broken => self.fault(),
             Tone::Terminating => self.pod(PodState::Terminating),
             Tone::Completed => self.pod(PodState::Succeeded),
@@ -343,11 +345,6 @@ impl Theme {
     pub(crate) fn category(&self, number: usize) -> Color {
         let (light, dark) = CATEGORIES[number % CATEGORIES.len()];
         self.palette.nth(number).unwrap_or(self.neutral(light, dark))
-    }
-
-    /// Whether the author has chosen that colour.
-    pub(crate) fn has_own_category(&self, number: usize) -> bool {
-        self.palette.nth(number).is_some()
     }
 
     /// The colour of numbered steps, and of the author's notes and arrows. No state has it.

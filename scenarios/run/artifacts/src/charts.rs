@@ -94,6 +94,8 @@ pub struct Drawings {
     missing_glyphs: Arc<Mutex<MissingGlyphs>>,
     /// Set by [`Drawings::for_run`].
     chart_data: Option<Arc<ChartData>>,
+    /// Set by [`Drawings::for_site`].
+    is_for_site: bool,
 }
 
 impl Drawings {
@@ -123,6 +125,12 @@ impl Drawings {
     /// With [`Detail::High`], the timeline shows every component and every pod instead of the overview.
     pub fn with_detail(self, detail: Detail) -> Drawings {
         Drawings { detail, ..self }
+    }
+
+    /// A copy for a site or slides, whose readers have no transcript.
+    #[doc(hidden)]
+    pub fn for_site(&self) -> Drawings {
+        Drawings { is_for_site: true, ..self.clone() }
     }
 
     /// A copy for drawing only this run. It reads the trace once, and reuses the result for all files and the summary.
@@ -165,9 +173,11 @@ impl Drawings {
     /// The chart that the timeline's files show.
     fn overview(&self, run: &Run, title: &str) -> Result<Option<Scene>, ChartError> {
         if self.detail != Detail::High {
-            let brief = self.detail == Detail::Low;
+            let mut look = Drawings::make_look();
+            look.brief = self.detail == Detail::Low;
+            look.is_beside_transcript = !self.is_for_site;
             let chart_data = self.read_chart_data(run).map_err(|error| ChartError::Run(error.to_string()))?;
-            return Ok(chart_data.map(|chart_data| Drawings::lesson(&chart_data, brief, false, &self.theme)));
+            return Ok(chart_data.map(|chart_data| chart_data.scene(None, None, &look, &self.theme)));
         }
         Detailed::of(run, title)?.map(|detailed| detailed.scene(&self.theme)).transpose()
     }
@@ -182,11 +192,12 @@ impl Drawings {
         Ok(Some(chart_request::read_chart_data(session)?))
     }
 
-    /// Draws the overview chart as a slide, which also says how to reproduce the run.
-    pub(crate) fn lesson(chart_data: &ChartData, brief: bool, has_script_time: bool, theme: &Theme) -> Scene {
+    /// The look of a run's own chart, which also says how to reproduce the run.
+    pub(crate) fn make_look() -> Look {
         let mut look = Look::of(Size::Slide);
-        (look.brief, look.source, look.has_script_time) = (brief, true, has_script_time);
-        chart_data.scene(None, None, &look, theme)
+        look.source = true;
+        look.is_beside_transcript = true;
+        look
     }
 
     /// The timeline of a run with all details; `None` if there is no trace, or no time has passed.
@@ -241,7 +252,8 @@ impl Detailed {
 }
 
 fn draw_both_futures(copy: &Session, cluster: &Session, theme: &Theme) -> Result<Scene, ChartError> {
-    let request = FigureRequest::default();
+    let mut request = FigureRequest::default();
+    request.description.has_finding_below = true;
     let both = [request.read(copy, "the copy")?, request.read(cluster, "the cluster")?];
     Ok(request.draw(&both, theme)?.scene)
 }

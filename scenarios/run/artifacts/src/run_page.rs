@@ -122,8 +122,10 @@ fn charts(run: &Run, title: &str, theme: &Theme) -> Result<Vec<Chart>, Diagnosti
 
 /// The default chart, with the causes of its bars.
 fn draw_lesson(run: &Run, chart_data: &ChartData, theme: &Theme) -> Result<Chart, Diagnostic> {
-    let light = Drawings::lesson(chart_data, false, true, theme);
-    let dark = Drawings::lesson(chart_data, false, true, &theme.darkened());
+    let mut look = Drawings::make_look();
+    look.has_script_time = true;
+    let light = chart_data.scene(None, None, &look, theme);
+    let dark = chart_data.scene(None, None, &look, &theme.darkened());
     let mut chart = join_scenes("Lesson", &light, &dark)?;
     let Some(session) = &run.session else { return Ok(chart) };
 

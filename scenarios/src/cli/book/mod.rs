@@ -328,6 +328,7 @@ fn chapter(
 
 /// The timeline of a run in both themes, and the resilience chart of a run with faults.
 fn whole_run(run: &Run, name: &str, light: &Drawings) -> Result<Vec<Overview>, CommandError> {
+    let light = light.for_site();
     let mut dark = light.clone();
     dark.theme = light.theme.darkened();
     let timelines = light.svg(run, name)?.zip(dark.svg(run, name)?);

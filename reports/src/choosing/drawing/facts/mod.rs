@@ -18,7 +18,7 @@ mod shares;
 mod traffic;
 mod workloads;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ::objects::Key;
@@ -188,6 +188,17 @@ impl Facts {
     /// The workloads of users, with their places.
     pub fn own_workloads(&self) -> impl Iterator<Item = (usize, &Workload)> + Clone {
         self.workloads.iter().enumerate().filter(|(_, workload)| !workload.is_system())
+    }
+
+    /// The workloads that colours by version tell something about: those with several versions in a period, or else
+    /// in the run. The pods of any other would pass for an old version, unless there is no other workload.
+    pub fn find_versioned(&self, period: Period) -> BTreeSet<&Key> {
+        let mixed = BTreeSet::from_iter(self.workloads.iter().filter(|it| it.is_mixed(period)).map(|it| &it.key));
+        if !mixed.is_empty() {
+            return mixed;
+        }
+        let is_alone = self.own_workloads().count() == 1;
+        self.own_workloads().filter(|(_, it)| it.versions > 1 || is_alone).map(|(_, it)| &it.key).collect()
     }
 }
 

@@ -13,7 +13,7 @@ use super::{Bracket, Colors, Description, Preset, Rows, Run, Span, palette, pods
 use crate::choosing::drawing::model::{Body, Group};
 use crate::choosing::drawing::rows::{OTHER_PODS, Pods, Room, list_controllers};
 use crate::choosing::drawing::summary::{Statement, Summary};
-use crate::choosing::drawing::words;
+use crate::choosing::drawing::{Look, words};
 use crate::choosing::outcomes::list_differing_counts;
 use crate::painting::short_names::shorten_pods;
 
@@ -28,6 +28,7 @@ pub(super) fn complete(
     summaries: &[Summary],
     catalogues: &[Catalogue<'_>],
     room: Room,
+    look: &Look,
 ) -> Description {
     let first = &catalogues[0];
     let preset = first.run.extras.find_own_rows();
@@ -35,7 +36,7 @@ pub(super) fn complete(
     let mut full = Description { lanes: Vec::new(), ..given.clone() };
 
     full.title.get_or_insert_with(|| find_title(catalogues));
-    let has_statements = given.subtitle.is_none() && (given.title.is_none() || given.has_finding_below);
+    let has_statements = given.subtitle.is_none() && given.has_finding_below;
     if has_statements {
         full.subtitle = Some(write_subtitle(given, summaries, catalogues)).filter(|text| !text.is_empty());
     }
@@ -56,7 +57,7 @@ pub(super) fn complete(
         shrink(&mut full, catalogue, room.rows);
     }
 
-    if given.brackets.is_none() && is_single && preset.is_none() && has_statements && !given.has_rows() {
+    if look.is_beside_transcript && has_statements {
         full.brackets = Some(Vec::from_iter(measure_subtitle(first, &summaries[0], &full)));
     }
     // The rules cannot know which wait the rows of an author are about.

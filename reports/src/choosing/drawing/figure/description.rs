@@ -28,7 +28,7 @@ pub struct Description {
     pub cut: Option<bool>,
     /// The events at which the steps of a slide end; empty: a step for each mark.
     pub steps: Option<Vec<String>>,
-    /// Whether the generated subtitle stays although there is a `title`.
+    /// Whether the figure has the generated subtitle.
     pub has_finding_below: bool,
     /// With `by` node: whether the nodes of a zone are one group.
     pub by_zone: bool,

@@ -194,7 +194,7 @@ impl<'a> Sheet<'a> {
         let mut room = height / row_of_each - 4.0 / views.len() as f64;
         loop {
             let rooms = Room { rows: room, brief: self.look.brief };
-            let mut description = defaults::complete(given, &summaries, &catalogues, rooms);
+            let mut description = defaults::complete(given, &summaries, &catalogues, rooms, self.look);
             let sections: Vec<Section<'_>> = catalogues.iter().map(|it| Section::of(it, &description)).collect();
             check(&sections, given)?;
 
@@ -234,7 +234,7 @@ impl<'a> Sheet<'a> {
         Chart {
             title: description.title.clone().unwrap_or_default(),
             subtitle: description.subtitle.clone().unwrap_or_default(),
-            names_origin: description.zero.is_none() && !views[0].frame.is_section,
+            names_origin: self.look.is_beside_transcript,
             source: if self.look.source { views[0].run.lessons.facts.source.clone() } else { String::new() },
             below: charts,
             workloads: palette::list_workloads(&views[0].run.lessons.facts),

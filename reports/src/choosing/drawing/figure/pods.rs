@@ -45,7 +45,7 @@ fn category(pod: &OfPod, colors: Colors, at: u64) -> Option<String> {
     let version = pod.later_versions.iter().rfind(|later| later.0 <= at).map_or(pod.version, |later| later.1);
     match colors {
         Colors::State => None,
-        Colors::Version => Some(format!("version {version}")),
+        Colors::Version => pod.is_versioned.then(|| format!("version {version}")),
         Colors::Workload => Some(pod.workload.clone()),
     }
 }
@@ -61,7 +61,8 @@ pub(super) fn colored(catalogue: &Catalogue<'_>, place: usize, colors: Option<Co
         }
         (Body::Plot(plot), _) => {
             let pods = counted_in(catalogue, place);
-            if !pods.is_empty() {
+            let first = pods.first().and_then(|first| catalogue.pod(*first));
+            if first.is_some_and(|pod| category(pod, colors, 0).is_some() || colors == Colors::State) {
                 plot.layers = layers(catalogue, &pods, colors);
                 plot.values = values(&plot.layers);
                 plot.curves.retain(|curve| colors != Colors::Version || curve.stroke == Stroke::Dashed);
@@ -105,9 +106,10 @@ fn layers(catalogue: &Catalogue<'_>, pods: &[usize], colors: Colors) -> Vec<Laye
         let (Body::Lane(lane), Some(pod)) = (&catalogue.row(*place).body, catalogue.pod(*place)) else { continue };
         for bar in &lane.bars {
             let is_ready = bar.tone == Tone::Ready;
+            let category = category(pod, colors, bar.period.0);
             // The colours of a pod's start would be taken for further versions.
-            let is_plain = colors != Colors::State && STARTING.contains(&bar.tone);
-            let category = if is_ready || is_plain { category(pod, colors, bar.period.0) } else { None };
+            let is_plain = category.is_some() && STARTING.contains(&bar.tone);
+            let category = if is_ready || is_plain { category } else { None };
             let (tone, meaning) = if is_plain { (Tone::Waiting, "not ready") } else { (bar.tone, bar.meaning) };
             let layer = changes.entry((tone, category, meaning)).or_default();
 

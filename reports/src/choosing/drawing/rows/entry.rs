@@ -32,6 +32,8 @@ pub(in crate::choosing::drawing) struct OfPod {
     pub version: usize,
     /// Those of later pods with the same name, each from an instant on.
     pub later_versions: Vec<(u64, usize)>,
+    /// Whether colours by version apply to its workload.
+    pub is_versioned: bool,
     pub node: String,
     /// `zone a`; empty unless the cluster has several.
     pub zone: String,

@@ -32,6 +32,7 @@ pub(super) fn of_pod(facts: &Facts, workload: &Workload, lives: &[&Pod]) -> OfPo
         number: first.number,
         version: first.version_number,
         later_versions: lives[1..].iter().map(|pod| (pod.life().0, pod.version_number)).collect(),
+        is_versioned: false,
         node: first.node.clone().unwrap_or_default(),
         zone: first.node.as_ref().map_or(String::new(), |node| facts.name_zone(node)),
         life: (first.life().0, last.life().1),
@@ -49,6 +50,7 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     let mut families: Lookup<&Key, Vec<&Workload>> = Lookup::default();
     choice.facts.workloads.iter().for_each(|workload| families.entry(&workload.family).or_default().push(workload));
 
+    let versioned = choice.facts.find_versioned(choice.frame.own);
     let mut entries = Vec::new();
     for workload in families.into_values().flatten() {
         if workload.kind != Kind::Pod || workload.pods_in(choice.frame.shown).count() != 1 {
@@ -66,7 +68,8 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
         let mut by_name: Lookup<&Key, Vec<&Pod>> = Lookup::default();
         workload.pods.iter().for_each(|pod| by_name.entry(&pod.key).or_default().push(pod));
         for lives in by_name.into_values() {
-            let pod = of_pod(choice.facts, workload, &lives);
+            let pod =
+                OfPod { is_versioned: versioned.contains(&workload.key), ..of_pod(choice.facts, workload, &lives) };
             let own = lives.clone();
             let build = move || single(choice, workload, &own, is_mixed);
             let mut entry = Entry::new(name_pod(workload, lives[0]), build).of_object("Pod", &lives[0].key);

@@ -71,8 +71,10 @@ impl<'a> Pods<'a> {
         self.shown.iter().filter(|shown| shown.has_changed).map(Shown::measure_least).sum()
     }
 
+    /// Whether exactly one workload has a rollout. The versions of two would share their colours.
     pub fn has_two_versions(&self) -> bool {
-        self.shown.iter().any(|it| it.workload.is_mixed(self.choice.frame.own) && find_new_version(&it.pods).is_some())
+        let mixed = Vec::from_iter(self.shown.iter().filter(|it| it.workload.is_mixed(self.choice.frame.own)));
+        matches!(mixed[..], [only] if find_new_version(&only.pods).is_some())
     }
 
     /// The names of rows that fit into `room`. Pods that have not changed get only the room that is left.

@@ -63,7 +63,8 @@ impl Plan<'_> {
             let left = self.axis.x(bar.period.0);
             let least = if bar.tone == Tone::Broken || is_work(bar) { NARROW } else { 0.0 };
             let right = self.axis.end(bar.period.1).max(left + least);
-            let color = self.paint("bar", bar.tone, bar.category.as_deref());
+            let fill = self.paint("bar", bar.tone, bar.category.as_deref());
+            let color = fill.color;
             if bar.thin {
                 if right >= left + NARROW {
                     self.legend.explain_line(bar, bar.meaning);
@@ -86,6 +87,7 @@ impl Plan<'_> {
 
             let area = Area::new(left, middle - half, solid_end, middle + half);
             self.scene.rectangle(area, color);
+            self.scene.hatch(area, fill);
             if bar.tone != Tone::Ready {
                 self.reserve(area);
             }

@@ -13,16 +13,12 @@ use crate::layout::chart::phrases::natural_order;
 use crate::layout::chart::phrases::write_instant;
 use crate::painting::canvas::{Anchor, Area};
 use crate::painting::meanings::Tone;
-use crate::painting::theme::{Color, Theme};
+use crate::painting::theme::{Color, Fill, Theme};
 
-/// Beyond so many states, related ones share a colour.
+/// Beyond so many states, an image pull has the colour of the rest of a start.
 const STATES: usize = 8;
 /// Limit on the marks that are listed below a chart.
 const LISTED: usize = 120;
-/// Opacity of a version or workload that is not ready. [percent]
-const PALE: u8 = 28;
-/// That of one that is ready. Full colours would outweigh a failure. [percent]
-const READY: u8 = 62;
 
 #[derive(Default)]
 pub(super) struct Legend<'a> {
@@ -36,8 +32,8 @@ pub(super) struct Legend<'a> {
     spelled_categories: BTreeSet<usize>,
     /// Whether an area has the colour of a version or workload. Unlike a bar, it has no label that says so.
     has_category_areas: bool,
-    /// Colours that are drawn as a related one, to keep the legend short.
-    joined: Vec<(Tone, Tone)>,
+    /// Whether an image pull is drawn as "creating".
+    joins_pull: bool,
     /// Versions or workloads, by the numbers of their colours.
     categories: BTreeMap<usize, &'a str>,
     /// The numbers of those that were used for an area.
@@ -71,11 +67,9 @@ impl<'a> Legend<'a> {
         }
 
         let categories = number_categories(categories, &chart.workloads);
-        let pairs = [(Tone::Pulling, Tone::Creating), (Tone::BackOff, Tone::NotReady)];
-        let too_many = tones.range(..=Tone::Amount).count().saturating_sub(STATES);
         // The blue of an image pull would be taken for that of a version.
-        let joined = pairs.into_iter().take(too_many.max(usize::from(!categories.is_empty()))).collect();
-        Legend { joined, categories, has_category_areas, ..Legend::default() }
+        let joins_pull = !categories.is_empty() || tones.range(..=Tone::Amount).count() > STATES;
+        Legend { joins_pull, categories, has_category_areas, ..Legend::default() }
     }
 
     /// Asks for an entry for a bar or area.
@@ -104,23 +98,23 @@ impl<'a> Legend<'a> {
         }
     }
 
-    /// The end of a pod has the colour of its state, whatever its version or workload is.
+    /// A failure or the end of a pod has the colour of its state, whatever its version or workload is.
     fn find_category(&self, tone: Tone, category: Option<&str>) -> Option<usize> {
         match tone {
-            Tone::Broken | Tone::Terminating | Tone::Completed => None,
+            Tone::BackOff | Tone::Broken | Tone::Terminating | Tone::Completed => None,
             _ => Some(self.number(category?)),
         }
     }
 
     fn join(&self, tone: Tone) -> Tone {
-        self.joined.iter().find(|pair| pair.0 == tone).map_or(tone, |pair| pair.1)
+        if self.joins_pull && tone == Tone::Pulling { Tone::Creating } else { tone }
     }
 
     /// The one word for a colour; `None` if labels say all that it means.
     fn choose_word(&self, tone: Tone, meanings: &[&'static str]) -> Option<&'static str> {
         let mut open = meanings.iter().filter(|meaning| !self.spelled.contains(&(tone.name(), **meaning)));
         let first = *open.next()?;
-        let is_joined = self.joined.iter().any(|pair| pair.1 == tone && pair.0.general_word() == first);
+        let is_joined = self.joins_pull && tone == Tone::Creating && Tone::Pulling.general_word() == first;
         let word = if is_joined || open.next().is_some() { tone.general_word() } else { first };
         (!self.spelled.contains(&(tone.name(), word))).then_some(word)
     }
@@ -187,15 +181,20 @@ impl Plan<'_> {
         (left, flow.bottom - self.size * 0.7)
     }
 
-    /// The colour of the next bar or area, whose classes it sets.
-    pub(super) fn paint(&mut self, class: &str, tone: Tone, category: Option<&str>) -> Color {
+    /// The fill of the next bar or area, whose classes it sets.
+    pub(super) fn paint(&mut self, class: &str, tone: Tone, category: Option<&str>) -> Fill {
         if let Some(number) = self.legend.find_category(tone, category) {
             return self.paint_category(class, number, is_pale(tone));
         }
 
         let tone = self.legend.join(tone);
         self.scene.class(&[class, tone.name()]);
-        self.theme.tone(tone)
+        let fill = self.theme.fill_state(tone);
+        // The orange of a back-off would be taken for the amber of a version.
+        if tone == Tone::BackOff && !self.legend.categories.is_empty() {
+            return Fill { color: self.theme.fault(), ..fill };
+        }
+        fill
     }
 
     /// A state with words on its bar needs no entry. A length of time, or the object of some work, explains no colour.
@@ -218,15 +217,10 @@ impl Plan<'_> {
         }
     }
 
-    fn paint_category(&mut self, class: &str, number: usize, is_pale: bool) -> Color {
+    fn paint_category(&mut self, class: &str, number: usize, is_pale: bool) -> Fill {
         self.scene.class(&[class, &series_class(number), if is_pale { "pale" } else { "" }]);
-        let is_own = self.whole.colors.contains_key(self.legend.categories[&number]);
-        let opacity = match () {
-            () if is_pale => PALE,
-            () if is_own || self.theme.has_own_category(number) => 100,
-            () => READY,
-        };
-        self.category_color(number).at(opacity).over(self.theme.background)
+        let own = self.whole.colors.get(self.legend.categories[&number]);
+        self.theme.fill_category(number, own.copied(), is_pale)
     }
 
     pub(super) fn category_color(&self, number: usize) -> Color {
@@ -265,22 +259,22 @@ impl Plan<'_> {
             self.legend.used.clear();
         }
         for number in std::mem::take(&mut self.legend.used) {
-            let color = self.paint_category("swatch", number, false);
-            self.entry(&self.words.say(self.legend.categories[&number]), color, thick, &mut flow);
+            let fill = self.paint_category("swatch", number, false);
+            self.entry(&self.words.say(self.legend.categories[&number]), fill, thick, &mut flow);
         }
         if let Some(number) = self.legend.pale {
-            let color = self.paint_category("swatch", number, true);
-            self.entry(&self.words.say("pale: not ready"), color, thick, &mut flow);
+            let fill = self.paint_category("swatch", number, true);
+            self.entry(&self.words.say("pale: not ready"), fill, thick, &mut flow);
         }
         for (tone, meanings) in std::mem::take(&mut self.legend.meanings) {
             if let Some(word) = self.legend.choose_word(tone, &meanings) {
-                let color = self.paint("swatch", tone, None);
-                self.entry(&self.words.say(word), color, thick, &mut flow);
+                let fill = self.paint("swatch", tone, None);
+                self.entry(&self.words.say(word), fill, thick, &mut flow);
             }
         }
         for (tone, meaning) in std::mem::take(&mut self.legend.lines) {
-            let color = self.paint("swatch", tone, None);
-            self.entry(&self.words.say(meaning), color, THIN, &mut flow);
+            let fill = Fill::solid(self.paint("swatch", tone, None).color);
+            self.entry(&self.words.say(meaning), fill, THIN, &mut flow);
         }
         let ticks: BTreeSet<&str> = super::all_rows(self.whole).map(|row| row.tick_meaning).collect();
         for meaning in ticks.into_iter().filter(|meaning| !meaning.is_empty()) {
@@ -318,11 +312,13 @@ impl Plan<'_> {
         flow
     }
 
-    fn entry(&mut self, label: &str, color: Color, half_height: f64, flow: &mut Flow) {
+    fn entry(&mut self, label: &str, fill: Fill, half_height: f64, flow: &mut Flow) {
         let size = self.size;
         let label = self.shortened(label, self.axis.right - MARGIN - size * 1.35);
         let (x, middle) = self.next_in(flow, size * 1.35 + self.width(&label));
-        self.scene.rectangle(Area::new(x, middle - half_height, x + size, middle + half_height), color);
+        let area = Area::new(x, middle - half_height, x + size, middle + half_height);
+        self.scene.rectangle(area, fill.color);
+        self.scene.hatch(area, fill);
         self.scene.class(&["legend"]);
         self.write(&label, (x + size * 1.35, middle), Anchor::Start, self.theme.muted);
     }

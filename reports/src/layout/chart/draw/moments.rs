@@ -97,7 +97,7 @@ impl Plan<'_> {
             let start = (left + half, middle);
             if moment.waits {
                 self.legend.explain(Tone::Waiting, None, "waiting");
-                let fill = self.paint("bar", Tone::Waiting, None);
+                let fill = self.paint("bar", Tone::Waiting, None).color;
                 self.scene
                     .rectangle(Area::new(start.0, middle, right - radius, middle).grown(0.0, self.size * 0.62), fill);
             }

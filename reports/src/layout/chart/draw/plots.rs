@@ -1,5 +1,7 @@
 //! Draws a plot: stacked areas and lines, with their labels where they have room.
 
+use std::collections::BTreeSet;
+
 use go::humanize::with_commas;
 
 use super::legend::{has_key, series_class};
@@ -9,6 +11,7 @@ use crate::layout::chart::model::{Body, Curve, Plot, Row, Steps, Stroke, cropped
 use crate::layout::chart::values::Unit;
 use crate::painting::canvas::{Anchor, Area};
 use crate::painting::meanings::Hue;
+use crate::painting::theme::Hatch;
 
 /// Length of a dash, and of the gap after it. [px]
 const DASH: (f64, f64) = (8.0, 5.0);
@@ -156,9 +159,25 @@ impl Plan<'_> {
             outline.extend([outline[outline.len() - 1].0, outline[0].0].map(|x| (x, field.bottom)));
             let meaning = if width >= 3.0 { layer.meaning } else { "" };
             self.legend.explain(layer.tone, layer.category.as_deref(), meaning);
-            let color = self.paint("area", layer.tone, layer.category.as_deref());
-            self.scene.polygon(outline, color);
+            let fill = self.paint("area", layer.tone, layer.category.as_deref());
+            self.scene.polygon(outline, fill.color);
+            if fill.hatch != Hatch::None {
+                for area in self.list_own_areas(plot, &own, &steps, field) {
+                    self.scene.hatch(area, fill);
+                }
+            }
         }
+    }
+
+    /// The parts of a layer that no lower one covers. `stacked` is its upper edge.
+    fn list_own_areas(&self, plot: &Plot, own: &Steps, stacked: &Steps, field: &Field) -> Vec<Area> {
+        let instants = BTreeSet::from_iter(own.iter().chain(stacked).map(|step| step.0));
+        let tops: Steps = instants.into_iter().map(|at| (at, value_at(stacked, at))).collect();
+        let mut areas = Vec::new();
+        for ((left, right, top), (at, _)) in self.plateaus(plot, &tops).zip(&tops) {
+            areas.push(Area::new(left, field.y(top), right, field.y(top.saturating_sub(value_at(own, *at)))));
+        }
+        areas
     }
 
     fn spreads(&mut self, plot: &Plot, field: &Field) {
@@ -285,7 +304,7 @@ impl Plan<'_> {
             let Some((label, x, ground)) = found else { continue };
 
             let layer = plot.layers.get(ground.2 as usize).filter(|_| plot.height > 1.0);
-            let fill = layer.map(|layer| self.paint("area", layer.tone, layer.category.as_deref()));
+            let fill = layer.map(|layer| self.paint("area", layer.tone, layer.category.as_deref()).color);
             if let Some(layer) = layer {
                 self.note_label(layer.tone, layer.category.as_deref(), layer.meaning, label);
             }

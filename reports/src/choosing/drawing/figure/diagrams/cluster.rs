@@ -56,6 +56,8 @@ struct Survey<'a> {
     labels: Vec<String>,
     requests: Requests,
     colors: Colors,
+    /// The workloads to which colours by version apply.
+    versioned: BTreeSet<&'a Key>,
     stressed: BTreeSet<&'a Key>,
     devices: Vec<Device>,
 }
@@ -227,7 +229,11 @@ impl<'a> Survey<'a> {
             () => Colors::State,
         };
         let colors = description.colors.or(palette::find_colors(context.facts, &description.palette)).unwrap_or(usual);
-        Survey { context, moments, labels, requests, colors, stressed, devices: rows::list_devices(context.facts) }
+        let instants = moments.iter().map(|(at, _)| *at);
+        let versioned =
+            context.facts.find_versioned((instants.clone().min().unwrap_or(0), instants.max().unwrap_or(0)));
+        let devices = rows::list_devices(context.facts);
+        Survey { context, moments, labels, requests, colors, versioned, stressed, devices }
     }
 
     fn find_node(&self, name: &str, at: u64) -> Option<Value> {
@@ -374,6 +380,7 @@ impl<'a> Survey<'a> {
     fn name_category(&self, placed: &Placed<'_>) -> Option<String> {
         match self.colors {
             Colors::State => None,
+            Colors::Version if !self.versioned.contains(&placed.workload.key) => None,
             Colors::Version => Some(format!("version {}", placed.pod.version_number)),
             Colors::Workload => Some(placed.workload.family.name.to_string()),
         }
