@@ -16,7 +16,11 @@ fn main() {
         eprintln!("the browser test was not run: there is no Chromium");
         std::process::exit(NOT_RUN);
     };
-    let lesson = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/lab/2-controllers.md");
+    // Without its own figure, the lesson gets the default pictures, which have a variant for narrow screens.
+    let (before, figure) =
+        include_str!("../../scripts/lab/2-controllers.md").split_once("<!-- wavetank: chart").unwrap();
+    let lesson = folder.path().join("2-controllers.md");
+    std::fs::write(&lesson, [before, figure.split_once("-->").unwrap().1].concat()).expect("a temporary file");
     let address = site(&lesson, &folder.path().join("site"));
     for (width, contents, chart) in
         [(1_400, "nav.contents", "section-2.svg"), (360, "details.contents", "section-2-narrow.svg")]

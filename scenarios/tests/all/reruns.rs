@@ -116,6 +116,14 @@ fn each_sort_of_script_gets_its_cause() {
             during("20s", || crash("node/worker-2")); run_for("40s");"#,
         ),
         (
+            "a restart and a question follow the crash",
+            "deployment/web",
+            r#"crash("kube-controller-manager");
+            kubectl("delete pod --wait=false " + pods()[0].name); run_for("2m");
+            restart("kube-controller-manager"); run_for("1m");
+            why("kube-controller-manager");"#,
+        ),
+        (
             "two separate bursts",
             "traffic/web",
             r#"during("6s", || fail_requests("deployment/web", 1.0, 503)); run_for("20s");

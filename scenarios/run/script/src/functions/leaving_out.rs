@@ -48,6 +48,10 @@ pub(super) fn run_function(call: &Call<'_>) -> Fallible<Dynamic> {
     if function.name == "chart" {
         return Ok("".into());
     }
+    // Without the left-out step, the state that the script asks about may never occur.
+    if function.name == "why" && is_rerun(call) {
+        return run().or_else(|_| Ok(Map::new().into()));
+    }
     // The cluster has nothing but the jobs of `submit_jobs`, so they are the subject of any question.
     let acts =
         matches!(function.group, Group::Commands | Group::Etcd | Group::Faults) && function.name != "submit_jobs";
@@ -55,7 +59,16 @@ pub(super) fn run_function(call: &Call<'_>) -> Fallible<Dynamic> {
         return run();
     }
     let place = borrow(call.host).in_source(call.place());
-    take_step(call, place, describe_call(call), run, |result| replace_result(call, result))
+    let text = describe_call(call);
+    if function.name == "restart" && is_rerun(call) {
+        // Its crash may be left out, and then nothing is down.
+        return take_step(call, place, text, || run().or(Ok(Dynamic::UNIT)), Ok);
+    }
+    take_step(call, place, text, run, |result| replace_result(call, result))
+}
+
+fn is_rerun(call: &Call<'_>) -> bool {
+    borrow(call.host).experiment.as_ref().is_some_and(|experiment| !experiment.plan.left_out.is_empty())
 }
 
 /// Takes a step with `run`. If the step is left out, its time passes, and `replace` gets its result in the control.

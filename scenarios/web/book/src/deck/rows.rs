@@ -187,5 +187,6 @@ pub(super) fn printable(text: &str) -> String {
 }
 
 fn without_emoji(text: &str) -> String {
-    text.replace(is_emoji, "")
+    // `why` marks its longest steps with an arrow that the fonts lack too.
+    text.replace('◀', "<").replace(is_emoji, "")
 }
