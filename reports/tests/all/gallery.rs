@@ -61,7 +61,7 @@ fn no_text_of_a_heatmap_overlaps_another_or_leaves_the_picture() {
             check_scene(name, &heatmap::scene(&why, &theme));
         }
         let svg = heatmap::svg(&why, &Theme::light()).unwrap();
-        assert!(svg.len() < 450_000 && !svg.contains("NaN"), "{name}: {} bytes", svg.len());
+        assert!(svg.len() < 600_000 && !svg.contains("NaN"), "{name}: {} bytes", svg.len());
         assert_eq!(svg, heatmap::svg(&why.clone(), &Theme::light()).unwrap(), "{name}");
     }
 }
@@ -91,8 +91,8 @@ fn a_heatmap_shows_every_node_it_is_given_and_marks_the_chosen_one() {
 fn every_svg_of_the_gallery_is_small() {
     for (name, model) in models::all() {
         let svg = timeline::svg(&model, &Theme::light()).unwrap();
-        // Each text is in the file twice: as outlines, and as a text that can be searched.
-        assert!(svg.len() < 450_000, "{name}: {} bytes", svg.len());
+        // Each text is in the file twice, as outlines and as a text that can be searched, and some states are hatched.
+        assert!(svg.len() < 600_000, "{name}: {} bytes", svg.len());
         assert!(!svg.contains("NaN") && !svg.contains("inf"), "{name}");
     }
 }
@@ -237,7 +237,7 @@ fn nonsense_is_drawn() {
     for seed in (0..300).step_by(30) {
         let model = nonsense(seed);
         let svg = timeline::svg(&model, &Theme::light()).unwrap();
-        assert!(svg.len() < 400_000, "seed {seed}: {} bytes", svg.len());
+        assert!(svg.len() < 480_000, "seed {seed}: {} bytes", svg.len());
         timeline::png(&model, &Theme::light(), 0.5).unwrap();
     }
 }

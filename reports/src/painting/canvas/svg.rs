@@ -72,17 +72,18 @@ fn elements(shapes: &[(Shape, Class)], size: (u32, u32)) -> Result<String, Repor
         backend.present().map_err(|error| ReportError::Draw(error.to_string()))?;
     }
     let mut out = String::with_capacity(written.len() / 2);
+    let is_hatch = shapes[0].1.attribute().contains("wt-hatch");
     let mut run: Option<(&str, String)> = None;
     for line in written.lines().filter(|line| !line.starts_with("<svg") && !line.starts_with("</svg")) {
-        let rectangle = rectangle(line);
-        if let (Some((style, path)), Some((next, part))) = (&mut run, &rectangle)
+        let piece = if is_hatch { split_line(line) } else { rectangle(line) };
+        if let (Some((style, path)), Some((next, part))) = (&mut run, &piece)
             && style == next
         {
             path.push_str(part);
             continue;
         }
         end_run(&mut out, run.take());
-        run = rectangle;
+        run = piece;
         if run.is_none() {
             let _ = writeln!(out, "{}", plain(line));
         }
@@ -105,6 +106,13 @@ fn rectangle(line: &str) -> Option<(&str, String)> {
     let (width, rest) = rest.split_once("\" height=\"")?;
     let (height, style) = rest.split_once("\" ")?;
     Some((style.strip_suffix("/>")?, format!("M{x} {y}h{width}v{height}h-{width}z")))
+}
+
+/// The same for a line. A hatched area has hundreds of them.
+fn split_line(line: &str) -> Option<(&str, String)> {
+    let (style, rest) = line.strip_prefix("<line ")?.split_once(" x1=")?;
+    let [x1, y1, x2, y2] = Vec::from_iter(rest.split('"').skip(1).step_by(2))[..] else { return None };
+    Some((style, format!("M{x1} {y1} {x2} {y2}")))
 }
 
 fn end_run(out: &mut String, run: Option<(&str, String)>) {
