@@ -148,7 +148,11 @@ fn lines_of(text: &str) -> Vec<String> {
 
 /// The line without UIDs, versions and prefixes of the log library.
 fn plain(line: &str) -> String {
-    let line = if line.starts_with("W1") { line.split_once("] ").map_or(line, |(_, text)| text) } else { line };
+    let line = if line.starts_with("W1") || line.starts_with("W0") {
+        line.split_once("] ").map_or(line, |(_, text)| text)
+    } else {
+        line
+    };
     let line = match line.split_once("Expected resource version to be ") {
         Some((before, _)) => before,
         None => line,

@@ -60,7 +60,8 @@ fn is_tidy(scene: &Scene, size: Size, name: &str) {
         .rev()
         .filter(|(text, _)| !text.starts_with("0s is"))
         .take_while(|(text, _)| !text.starts_with(|first: char| first.is_ascii_digit()));
-    assert!(legend.count() <= 8, "{name}, {size:?}: {:?}", texts(scene));
+    // Beside two versions, the pod of another workload has the colours of its states.
+    assert!(legend.count() <= 9, "{name}, {size:?}: {:?}", texts(scene));
 }
 
 const ACTIONS: [&str; 21] = [

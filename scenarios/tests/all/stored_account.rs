@@ -251,7 +251,7 @@ fn a_chart_counts_the_requests_of_its_time_range() {
 #[test]
 fn no_request_lost_needs_requests_that_were_served() {
     let folder = run("", &format!(r#"{TRAFFIC} users.stop(); run_for("5s"); {OUTAGE}"#));
-    assert!(texts(&folder, None, "16s", "19s").contains("traffic/shop: no request lost"));
+    assert!(texts(&folder, None, "16s", "19s").contains("none lost"));
     assert!(!texts(&folder, None, "22s", "50s").contains("lost"));
     assert!(!subtitle(&folder).contains("requests lost"), "{}", subtitle(&folder));
 

@@ -7,7 +7,7 @@ use super::{assert_none, sources};
 const WRITER: &str = "scenarios/run/artifacts/src/writer/";
 
 /// Who may write, and why.
-const WRITERS: [(&str, &str); 18] = [
+const WRITERS: [(&str, &str); 19] = [
     (WRITER, "the writer"),
     ("reports/src/output.rs", "its atomic replacement of one file"),
     ("reports/src/lib.rs", "exports that"),
@@ -23,6 +23,7 @@ const WRITERS: [(&str, &str); 18] = [
     ("scenarios/serve/real-time/src/programs/scratch.rs", "temporary"),
     ("scenarios/serve/real-time/src/programs/controllers.rs", "temporary"),
     ("scenarios/serve/watch/src/journal.rs", "temporary"),
+    ("scenarios/serve/watch/src/guard.rs", "temporary"),
     ("scenarios/serve/watch/src/pass.rs", "temporary"),
     ("scenarios/src/cli/bench/questions.rs", "temporary"),
     ("scenarios/src/cli/shell/editor.rs", "temporary"),

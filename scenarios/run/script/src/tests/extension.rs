@@ -61,8 +61,8 @@ fn a_custom_resource_is_like_any_other() {
         "tank.example.com/a labeled",
         "tank.example.com/a   5",
         "tanks   tk           example.com/v1   true         Tank   create,delete,deletecollection,get,list,patch,update,watch   all",
-        "Error from server (UnsupportedMediaType): the body of the request was in an unknown format - accepted media types include: \
-         application/json-patch+json, application/merge-patch+json, application/apply-patch+yaml",
+        "error: application/strategic-merge-patch+json is not supported by example.com/v1, Kind=Tank: the body of the \
+         request was in an unknown format - accepted media types include: application/json-patch+json, application/merge-patch+json, application/apply-patch+yaml",
         "Tank in version \"v1\" cannot be handled as a Tank: strict decoding error: unknown field \"spec.hight\"",
         "The Tank \"b\" is invalid: spec.depth: Invalid value: 0: spec.depth in body should be greater than or equal to 1",
         "tank.example.com \"a\" deleted from default namespace",
