@@ -81,6 +81,44 @@ fn no_kind_draws_the_value_of_a_secret() {
 }
 
 #[test]
+fn no_chain_of_steps_draws_the_value_of_a_secret() {
+    let script = r#"cluster(); kubectl("create secret generic one --from-literal=password=swordfish");
+        kubectl("create secret generic two"); kubectl(`patch secret two -p '{"stringData":{"password":"swordfish"}}'`);
+        kubectl("create secret generic one --from-literal=password=swordfish"); run_for("2s");"#;
+    let folder = play("secret-steps", script);
+    for kind in ["architecture", "cascade", "waterfall", "sequence"] {
+        for name in ["one", "two"] {
+            folder.run(&format!("chart --run run --kind {kind} --of secret/{name} -o f.svg")).ends(0);
+            assert!(!folder.read("f.svg").contains("swordfish"), "{kind} of {name}");
+        }
+    }
+    let notes = folder.run("chart --run run --kind architecture --frames -o f/s.svg").ends(0);
+    assert!(!notes.says("exit code 1: kubectl create secret").stdout.contains("swordfish"));
+}
+
+#[test]
+fn only_a_fault_that_ends_has_a_closing_tick() {
+    let count_lines = |name: &str, ending: &str| {
+        let script = format!(
+            r#"cluster(); kubectl("create deployment web --image=nginx --replicas=3"); run_for("10s");
+            crash("node/worker-2"); run_for("3s"); {ending} run_for("3s");"#
+        );
+        let svg = draw(&play(name, &script), "kind = 'pods'\nto = 'end'");
+        let path = svg.split('<').find(|element| element.contains("wt-mark-line wt-fault")).unwrap();
+        path.matches('M').count()
+    };
+    assert_eq!(count_lines("open-fault", "") + 1, count_lines("ended-fault", r#"restart("node/worker-2");"#));
+}
+
+#[test]
+fn an_idle_lane_does_not_bring_the_set_up_into_a_timeline() {
+    let script = r#"cluster(); kubectl("create deployment web --image=nginx --replicas=3"); run_for("20s");
+        mark("down"); kubectl("scale deployment web --replicas=1"); run_for("10s");"#;
+    let folder = play("idle-lane", script);
+    folder.run("chart --run run --kind timeline --lanes scheduler --describe").ends(0).says("# Shown: from 20");
+}
+
+#[test]
 fn a_timeline_keeps_the_rows_and_events_of_single_requests() {
     let folder = play("requests", SHOP);
     let keys = r#"kind = "timeline"

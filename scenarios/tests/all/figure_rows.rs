@@ -311,7 +311,7 @@ fn a_pass_resets_the_count_of_a_probes_failures() {
         during("30s", || health("pod/app", "readiness", "500"));
         run_for("40s");
         chart(#{ rows: ["app / readiness probe"], to: "end" });"#;
-    let words = draws("probe-reset", script, &["3 failures"]);
+    let words = draws("probe-reset", script, &["3 failures", "passes, or too few failures"]);
     assert_eq!(words.matches("passes: count reset").count(), 1);
 }
 

@@ -22,7 +22,7 @@ use crate::choosing::from_trace::nodes::{NodeUse, Nodes};
 use crate::choosing::from_trace::queues::{Queue, Queues};
 use crate::choosing::from_trace::replicas::{Replicas, Workload, hue_of_scaled};
 use crate::choosing::from_trace::{Builder, Reported, count_losses};
-use crate::choosing::story::{self, Story};
+use crate::choosing::story::{self, Story, shorten_command};
 use crate::duration::short;
 use crate::layout::series::{Chart, Panel};
 use crate::layout::timeline::{LaneGroup, PodGroups, SpanKind, Tick, TickKind, Timeline};
@@ -330,11 +330,6 @@ impl Known {
             _ => cascade::scene(&story, &title, theme, height),
         })
     }
-}
-
-/// `kubectl create secret`. Flags, further operands and the input may have the value of a Secret.
-fn shorten_command(line: &str) -> String {
-    Vec::from_iter(line.split_whitespace().take(3).take_while(|word| !word.starts_with('-'))).join(" ")
 }
 
 /// Whether a failure is one with which a healthy controller finds that its cache is behind, and tries again.

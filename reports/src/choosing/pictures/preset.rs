@@ -24,6 +24,10 @@ impl Known {
             ..Preset::default()
         };
         preset.bands.retain(|band| band.start <= end && band.end >= start);
+        // A fault that lasts to the end of the run has not ended, however far the axis reaches.
+        for band in preset.bands.iter_mut().filter(|band| band.end >= self.timeline.end) {
+            band.end = u64::MAX;
+        }
 
         match options.kind {
             Kind::Timeline | Kind::Pods => {

@@ -342,12 +342,17 @@ impl Story {
         }
     }
 
-    /// The same with `the pod` instead of its name, which stands in the title of a picture.
+    /// The same with `the pod` instead of its name, which stands in the title of a picture, and with short commands.
     pub(crate) fn unnamed(&self) -> Story {
         let kind = self.object.split(' ').next().unwrap_or_default().to_lowercase();
         let belongs = |next: char| next.is_ascii_alphanumeric() || matches!(next, '-' | '.');
         let mut story = self.clone();
         for step in &mut story.steps {
+            // The other steps of a client are sentences. The line of a real program is known by its flags.
+            let is_line = step.text.starts_with(&step.component) || step.text.contains(" -");
+            if step.kind == SpanKind::Command && is_line {
+                step.text = shorten_command(&step.text);
+            }
             let whole = step.text.split_once(&self.object).filter(|(_, after)| !after.starts_with(belongs));
             if let Some((before, after)) = whole {
                 step.text = format!("{before}the {kind}{after}");
@@ -355,6 +360,11 @@ impl Story {
         }
         story
     }
+}
+
+/// `kubectl create secret`. Flags, further operands and the input may have the value of a Secret.
+pub(crate) fn shorten_command(line: &str) -> String {
+    Vec::from_iter(line.split_whitespace().take(3).take_while(|word| !word.starts_with('-'))).join(" ")
 }
 
 /// The steps in one sentence: the alternative text of a picture.

@@ -89,6 +89,10 @@ impl<'a> View<'a> {
         let catalogue = Catalogue::new(self.run, &choice, description);
         let section = Section::of(&catalogue, description);
 
+        // With a kind, an empty row says that its component did nothing in the time of the kind.
+        if self.run.extras.preset.is_some() {
+            return section.missing.len();
+        }
         let is_empty = |rows: &&Rows| catalogue.select(&rows.row).is_ok_and(|found| !catalogue.has_content(found[0]));
         section.missing.len() + description.rows.iter().flatten().filter(is_empty).count()
     }

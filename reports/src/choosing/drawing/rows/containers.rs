@@ -116,7 +116,8 @@ pub(super) fn probe(facts: &Facts, pods: &[&Pod], probe: Probe) -> Lane {
             for (period, passes) in container.runs.iter().flat_map(|run| run.verdicts(probe)) {
                 match (probe, passes) {
                     (Probe::Startup, true) => moments.push(moment(period.0, &["passes"])),
-                    (_, true) => bars.push(Bar::thin(period, "passes")),
+                    // The kubelet's verdict outlasts failed checks below the threshold.
+                    (_, true) => bars.push(Bar::thin(period, "passes, or too few failures")),
                     (Probe::Readiness, false) => {
                         let bar = Bar::new(period, Tone::NotReady, "not ready");
                         bars.push(bar.labelled(format!("{failed}: not ready")).labelled(&failed));
