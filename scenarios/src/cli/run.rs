@@ -300,6 +300,9 @@ fn make_recipe(script: &Script, options: &Options, run: &Run, args: &RunArgs) ->
 fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
     let Prepared { script, options, place, drawings } = prepared;
     let signal = options.interrupt.signal();
+    if let Some(code) = signals::find_abandoned_pass_code(&options.interrupt) {
+        return code;
+    }
     if signal.is_some() {
         write_stderr("interrupted: writing the files of the run so far; Ctrl-C again quits without them");
     }

@@ -230,5 +230,6 @@ fn a_pass_ends_with_its_watch() {
         assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
         wait_until(|| watch.process.try_wait().unwrap().is_some());
         wait_until(|| read_process_fields(&pass).first().is_none_or(|state| state == "Z"));
+        assert_eq!(folder.files(), ["lab.rhai"], "{signal}");
     }
 }

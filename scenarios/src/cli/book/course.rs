@@ -2,10 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use artifacts::lesson::{Lesson, Part};
 use inputs::files::UserFiles;
 use script::page::unmatched_rules;
 use simulation::project::{ProjectError, ProjectFile};
 
+use super::super::error::CommandError;
 use super::super::write_stderr;
 
 /// The project of a file or folder.
@@ -24,4 +26,20 @@ pub(in crate::cli) fn warn_of_unmatched_rules<'a>(pages: impl IntoIterator<Item 
             write_stderr(&format!("warning: {warning}"));
         }
     }
+}
+
+/// Gives the sections of a script the pictures that rules name. Those of a page have them from its run.
+pub(in crate::cli) fn apply_picture_rules(lesson: &mut Lesson, path: &Path) -> Result<(), CommandError> {
+    if path.extension().is_none_or(|ending| ending != "rhai") {
+        return Ok(());
+    }
+    let mut marks = Vec::new();
+    for part in &lesson.parts {
+        if let Part::Section { title, .. } = part {
+            marks.push(title.as_str());
+        }
+    }
+    let script = script::Script::load(&UserFiles::real(), path)?;
+    lesson.pictures = script::page::list_script_pictures(&project_of(path)?, &script, &marks);
+    Ok(())
 }

@@ -135,6 +135,9 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     let mut attempts = Vec::new();
     for source in &sources {
         let made = panics::contain(|| chapter(args, &user_files, source, &interrupt, &drafting.checkpoints));
+        if let Some(code) = signals::find_abandoned_pass_code(&interrupt) {
+            return Ok(code);
+        }
         if let Some(signal) = interrupt.signal() {
             write_stderr(
                 "interrupted: writing the site with the lessons that are done; the earlier web pages of the others stay",
@@ -166,6 +169,9 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
         site.chapters.push(chapter);
     }
     let draft = advise_author(&mut site, (&drafting, &user_files), &sources, &attempts, converged);
+    if let Some(code) = signals::find_abandoned_pass_code(&interrupt) {
+        return Ok(code);
+    }
     code = interrupt.signal().map_or(code, signals::exit_code);
     let drafted = draft.write_text(&drafting.course);
 
@@ -275,10 +281,11 @@ fn chapter(
     // has to read the files of the earlier lessons too.
     let earlier = if args.live { &Checkpoints::default() } else { earlier };
     let run = runs.then(|| script::run_with_offers(&files, &script, &options, earlier));
-    let lesson = match &run {
+    let mut lesson = match &run {
         Some(run) if run.page.is_some() || !script.is_page() => Lesson::of(run, name, &script.name),
         _ => Lesson::of_prose(&script.text, name, &script.name),
     };
+    course::apply_picture_rules(&mut lesson, &source.path)?;
     let attempt = run.as_ref().map(|run| read_attempt(run, lesson.clone(), &script));
     let lesson = attempt.as_ref().map_or(lesson, |attempt| attempt.lesson.clone());
     let (pictures, warnings) = pictures::find(&lesson, &script.folder, run.as_ref());

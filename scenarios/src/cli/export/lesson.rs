@@ -11,6 +11,7 @@ use artifacts::writer::{self, Batch};
 use figures::chart_request::DefaultPictures;
 use wavetank_reports::export::markdown::Picture;
 
+use super::super::book::course;
 use super::super::error::CommandError;
 use super::super::{print, write_stderr};
 use super::own_figures::read_own_figures;
@@ -19,7 +20,10 @@ use super::{Files, beside, is_terminal, link, stem};
 /// Writes the slides: Marp Markdown with its charts, and a PDF beside it. A name that ends with `.pdf` gets the PDF
 /// alone.
 pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> Result<Vec<PathBuf>, CommandError> {
-    let lesson = Lesson::stored(run)?;
+    let mut lesson = Lesson::stored(run)?;
+    if let Some(script) = run.script().filter(|script| script.is_file()) {
+        course::apply_picture_rules(&mut lesson, &script)?;
+    }
     let ending = named.and_then(Path::extension).map(|ending| ending.to_ascii_lowercase());
     let path = match (named, ending.as_ref().and_then(|ending| ending.to_str())) {
         (None, _) => run.folder().join("slides.md"),

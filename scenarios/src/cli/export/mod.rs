@@ -76,12 +76,8 @@ enum Format {
 /// Files with their contents, by their paths from a page.
 type Files = Vec<(String, Vec<u8>)>;
 
-/// The charts of a run that a page shows, with their alternative texts.
-const CHARTS: [(&str, &str); 3] = [
-    ("timeline.svg", "Timeline: what the run shows"),
-    ("series.svg", "Time series: latency and rate of requests, and the state of etcd"),
-    ("resilience.svg", "Ready pods of each workload during the faults"),
-];
+/// The chart of a run that a page shows, with its alternative text.
+const CHARTS: [(&str, &str); 1] = [("timeline.svg", "Timeline: what the run shows")];
 
 /// Runs the command.
 pub(super) fn export(args: &ExportArgs) -> CommandResult {
@@ -149,7 +145,7 @@ fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, CommandError
     finished.map(|()| files).map_err(|error| problem.unwrap_or_else(|| error.into()))
 }
 
-/// A page with a figure of its own gets no charts of the whole run.
+/// A page with a figure of its own gets no chart of the whole run.
 fn list_run_charts(run: &Stored) -> Result<&'static [(&'static str, &'static str)], CommandError> {
     let has_figure = Lesson::stored(run)?.parts.iter().any(|part| matches!(part, Part::Chart { .. }));
     Ok(if has_figure { &[] } else { &CHARTS })

@@ -81,6 +81,38 @@ fn the_set_up_gets_no_picture() {
 }
 
 #[test]
+fn what_stands_below_the_title_is_the_set_up() {
+    let section = |title: &str, pod: &str| format!("{title}\n```sh\nkubectl run {pod} --image=nginx\nsleep 9\n```\n");
+    let lesson = format!("{}{}", section("# Lab", "a"), section("## Second", "b"));
+    assert_eq!(list_pictured_sections("a.md", &lesson, ""), [2]);
+    assert_eq!(list_pictured_sections("a.md", &section("# Second", "a"), ""), [1]);
+}
+
+const STOPPED_SCHEDULER: &str = r#"cluster(); kubectl("create deployment web --image=nginx"); run_for("9s");
+    mark("Second"); crash("kube-scheduler"); kubectl("scale deployment web --replicas=2"); run_for("9s");"#;
+
+#[test]
+fn a_rule_gives_a_script_with_a_figure_its_default_pictures() {
+    let script = format!(r#"{STOPPED_SCHEDULER} mark("Third"); chart();"#);
+    for selector in ["", "pages = 'a.rhai'", "heading = 'second'"] {
+        let rule = format!("[[course.rules]]\n{selector}\npicture = 'timeline'");
+        assert_eq!(list_pictured_sections("a.rhai", &script, &rule), [1], "{selector}");
+    }
+}
+
+#[test]
+fn nothing_of_the_set_up_is_offered_and_markdown_has_one_chart() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("a.rhai", STOPPED_SCHEDULER);
+    folder.run("book a.rhai").ends(0);
+    assert_eq!(folder.read("site/review.html").matches("<summary><b>").count(), 1);
+    folder.run("export a.rhai --as markdown").ends(0);
+    assert_eq!(folder.read("out/a/a.md").matches("![").count(), 1);
+    folder.run("chart --run a --choose").ends(0);
+    assert!(!folder.read("out/a/pictures.html").contains("<h4>scheduling"));
+}
+
+#[test]
 fn a_lesson_with_a_figure_gets_only_the_default_pictures_of_rules() {
     let section =
         |title: &str, pod: &str| format!("## {title}\n```sh\nkubectl run {pod} --image=nginx\nsleep 9\n```\n");

@@ -67,13 +67,16 @@ pub(crate) fn sections(lesson: &Lesson) -> Vec<Section<'_>> {
 /// Without a rule, the set-up gets no picture, and neither does a lesson whose author has chosen figures.
 fn choose_pictures(lesson: &Lesson, sections: &mut [Section<'_>]) {
     let is_illustrated = has_figure(&lesson.parts);
-    let has_set_up = sections.len() > 1;
+    let first_heading = lesson.parts.iter().find(|part| matches!(part, Part::Section { .. }));
+    let has_title = matches!(first_heading, Some(Part::Section { level: 1, .. }));
+    // What stands below the title belongs to the set-up, if a heading follows.
+    let first_step = (sections.len() - 1).min(if has_title { 2 } else { 1 });
     for (place, section) in sections.iter_mut().enumerate() {
         let rule = lesson.pictures.get(place).and_then(|name| PictureRule::parse(name.as_deref()?));
         section.picture = match rule {
             _ if has_figure(&lesson.parts[section.parts.clone()]) => PictureRule::None,
             Some(rule) => rule,
-            None if is_illustrated || has_set_up && place == 0 => PictureRule::None,
+            None if is_illustrated || place < first_step => PictureRule::None,
             None => PictureRule::Auto,
         };
     }

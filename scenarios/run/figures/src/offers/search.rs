@@ -44,6 +44,8 @@ pub(super) struct Search<'a> {
     theme: &'a Theme,
     /// [ns]
     pub period: (u64, u64),
+    /// The mark that ends the set-up, unless the author has chosen a start.
+    first_mark: Option<String>,
     workloads: Vec<ChangedWorkload>,
 }
 
@@ -57,9 +59,18 @@ impl<'a> Search<'a> {
         let (from, to) =
             Run { name, lessons: &run.chart_data, extras: &Extras::default() }.range(&wanted.description)?;
         // A command may begin at the last instant.
-        let period = (from.unwrap_or(0), to.unwrap_or(run.chart_data.account().end + 1));
+        let mut period = (from.unwrap_or(0), to.unwrap_or(run.chart_data.account().end + 1));
+        let mut first_mark = None;
+        if from.is_none()
+            && let Some(mark) = run.chart_data.marks().first()
+            && (1..period.1).contains(&mark.at)
+            && run.chart_data.has_change((mark.at, period.1))
+        {
+            period.0 = mark.at;
+            first_mark = Some(mark.label.clone());
+        }
         let workloads = run.chart_data.list_changed_workloads(period, MAX_WORKLOADS);
-        Ok(Search { run, name, wanted, theme, period, workloads })
+        Ok(Search { run, name, wanted, theme, period, first_mark, workloads })
     }
 
     /// Without `has_change`, the kinds with a time axis would have only flat lines.
@@ -110,6 +121,10 @@ impl<'a> Search<'a> {
         let mut request = self.wanted.clone();
         request.set_kind(kind);
         let it = &mut request.description;
+        // These kinds would show the set-up, under a title that is about the rest of the run.
+        if needs_records(kind) && it.from.is_none() {
+            it.from.clone_from(&self.first_mark);
+        }
         if !shows_moments(kind) {
             it.at = None;
         }

@@ -46,7 +46,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 fn mark(call: &Call<'_>) -> Fallible<Dynamic> {
-    borrow(call.host).offer_pictures_since_mark();
+    let ends_set_up = !borrow(call.host).outline.parts.iter().any(|part| matches!(part.item, Item::Mark(_)));
+    if !ends_set_up {
+        borrow(call.host).offer_pictures_since_mark();
+    }
     add_mark(call, &call.text(0, "text")?)?;
     Ok(Dynamic::UNIT)
 }

@@ -90,7 +90,7 @@ pub(crate) use self::cluster::is_about_policies;
 #[doc(hidden)]
 pub use self::course::Checkpoints;
 pub(crate) use self::course::{Beginning, Earlier, FollowedSections, Passed, heading_pattern, read_figure};
-pub use self::course::{apply as apply_course, unmatched_rules};
+pub use self::course::{apply as apply_course, list_script_pictures, unmatched_rules};
 pub(crate) use self::desk::{Refused, desk, start_of};
 pub use self::desk::{is_marked, start_folder};
 pub(crate) use self::forks::{Forked, Legacy};

@@ -49,7 +49,9 @@ pub(super) fn close_section(call: &Call<'_>) -> Fallible<()> {
 
     // The section's last command may have run in a fork of its own.
     course::go_to(call, line)?;
-    borrow(call.host).offer_pictures(section.heading, section.begin_rule(&sections.path));
+    if !section.is_set_up(&page) {
+        borrow(call.host).offer_pictures(section.heading, section.begin_rule(&sections.path));
+    }
 
     let has_own = borrow(call.host).charts.iter().any(|chart| section.lines.contains(&chart.line));
     match page.plan.find_picture(&section.lines) {
@@ -123,6 +125,19 @@ impl<'a> Section<'a> {
             }
         }
         section
+    }
+
+    /// Whether a heading follows, and none but the lesson's title has come so far.
+    fn is_set_up(&self, page: &Page) -> bool {
+        let mut levels = Vec::new();
+        for step in &page.steps {
+            let Step::Section { line, level, .. } = step else { continue };
+            if *line > self.lines.start {
+                return matches!(levels[..], [] | [1]);
+            }
+            levels.push(*level);
+        }
+        false
     }
 
     fn has_actions(&self, page: &Page) -> bool {

@@ -38,6 +38,29 @@ fn rules_for<'a>(project: &'a ProjectFile, script: &Script) -> Vec<&'a CourseRul
     project.course_rules().iter().filter(|rule| rule.is_for(&path_in(project, script))).collect()
 }
 
+/// The name of the rule's picture, if scripts can get it. They have no lines for a command or a table to refer to.
+fn find_script_picture(rule: &CourseRule) -> Option<&str> {
+    if rule.commands.is_empty() { rule.picture.as_ref()?.as_str() } else { None }
+}
+
+/// The pictures that rules name for the part of a script before its first mark, and for each mark.
+#[doc(hidden)]
+pub fn list_script_pictures(project: &ProjectFile, script: &Script, marks: &[&str]) -> Vec<Option<String>> {
+    let mut pictures = vec![None; marks.len() + 1];
+    for rule in rules_for(project, script) {
+        let Some(name) = find_script_picture(rule) else { continue };
+        if marks.is_empty() && rule.headings.is_empty() {
+            pictures[0] = Some(name.to_owned());
+        }
+        for (picture, mark) in pictures[1..].iter_mut().zip(marks) {
+            if rule.headings.is_empty() || rule.headings.iter().any(|pattern| selection::names_heading(pattern, mark)) {
+                *picture = Some(name.to_owned());
+            }
+        }
+    }
+    pictures
+}
+
 /// Applies the rules to a page. One that `continues` another has had the set-up of the whole course there.
 pub fn apply(page: &mut Page, script: &Script, project: &ProjectFile, continues: bool) {
     let rules = rules_for(project, script);

@@ -28,7 +28,6 @@ fn sections(patterns: &[String], page: &Page) -> Vec<Range<usize>> {
         return std::iter::once(1..usize::MAX).collect();
     }
 
-    let patterns: Vec<String> = patterns.iter().map(|pattern| words(pattern).to_lowercase()).collect();
     let mut found: Vec<Range<usize>> = Vec::new();
     let mut open_level = None;
     for step in &page.steps {
@@ -37,13 +36,16 @@ fn sections(patterns: &[String], page: &Page) -> Vec<Range<usize>> {
             open.end = *line;
         }
 
-        let title = heading_pattern(title).to_lowercase();
-        if open_level.is_none() && patterns.iter().any(|pattern| fits(pattern, &title)) {
+        if open_level.is_none() && patterns.iter().any(|pattern| names_heading(pattern, title)) {
             open_level = Some(*level);
             found.push(*line..usize::MAX);
         }
     }
     found
+}
+
+pub(super) fn names_heading(pattern: &str, title: &str) -> bool {
+    fits(&words(pattern).to_lowercase(), &heading_pattern(title).to_lowercase())
 }
 
 /// The pattern that matches a heading: its words, without emoji, markup and punctuation.
