@@ -5,6 +5,7 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
+use artifacts::writer::exit_without_unfinished_files;
 use clap::Args;
 use host_files::accesses::{self, Access};
 use inputs::files::InputRecord;
@@ -38,7 +39,7 @@ impl Watch {
 
 fn run_pass(file: &Path, command: impl FnOnce() -> CommandResult) -> CommandResult {
     journal::start();
-    guard::start(file, signals::interrupt_self).map_err(CommandError::user)?;
+    guard::start(file, signals::interrupt_self, exit_without_unfinished_files).map_err(CommandError::user)?;
     let result = panics::contain(command).unwrap_or_else(|crash| Err(crash.into()));
     // These include the files that are streamed, and those that helm or kustomize has read.
     report_inputs();

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
-use std::{fs, io, process, thread};
+use std::{fs, io, thread};
 
 use crate::STOP_CHECK;
 use crate::journal::{self, Input};
@@ -25,18 +25,18 @@ struct Saves {
     changed: BTreeSet<PathBuf>,
 }
 
-/// Starts a thread that calls `interrupt` when the time has come, and ends the process if that does not.
+/// Starts a thread that calls `interrupt` when the time has come, and `exit` if that does not end the process.
 ///
 /// # Errors
 /// The thread does not start.
-pub fn start(journal_file: &Path, interrupt: fn()) -> io::Result<()> {
+pub fn start(journal_file: &Path, interrupt: fn(), exit: fn(i32) -> !) -> io::Result<()> {
     let file = journal_file.to_owned();
     let parent = find_parent();
     let guard = move || {
         wait_until_useless(&file, parent);
         interrupt();
         thread::sleep(GRACE);
-        process::exit(TERMINATED);
+        exit(TERMINATED);
     };
     thread::Builder::new().spawn(guard).map(drop)
 }
@@ -46,7 +46,7 @@ fn wait_until_useless(file: &Path, parent: Option<u32>) {
     while file.exists() {
         thread::sleep(STOP_CHECK);
         if find_parent() != parent {
-            // Nobody else is left to remove it, or to read an error.
+            // No other process is left to remove it, or to read an error.
             let _ = fs::remove_file(file);
             return;
         }

@@ -32,6 +32,7 @@ pub use self::growing::Growing;
 use self::inputs::Protected;
 pub use self::inputs::{Overwrites, keep_inputs};
 pub use self::place::{Place, relative};
+pub use self::staging::exit_without_unfinished_files;
 use crate::manifest::{Manifest, Source};
 
 /// Why a file is not written.

@@ -3,9 +3,11 @@
 //! A lock serialises commands that write into the same folder. The operating system releases it with the process, so
 //! nothing has to be cleaned up after a crash.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use panics::Crash;
 
@@ -13,6 +15,24 @@ use crate::manifest::{Digesting, Entry, Manifest};
 
 /// Prefix of the temporary subfolders.
 const STAGING: &str = ".wavetank-";
+
+/// The subfolders that this process has opened. Nothing is created in them without this lock.
+static OPENED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+/// Removes the files that are still being written, and ends the process before it can begin others.
+#[doc(hidden)]
+pub fn exit_without_unfinished_files(code: i32) -> ! {
+    let opened = lock_opened();
+    for path in opened.iter() {
+        // If this fails, the next run removes it.
+        let _ = fs::remove_dir_all(path);
+    }
+    std::process::exit(code)
+}
+
+fn lock_opened() -> MutexGuard<'static, BTreeSet<PathBuf>> {
+    OPENED.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// A subfolder that is removed on drop.
 pub(super) struct Staging {
@@ -30,7 +50,9 @@ impl Staging {
         }
 
         let path = folder.join(format!("{STAGING}{}", std::process::id()));
+        let mut opened = lock_opened();
         fs::create_dir_all(&path)?;
+        opened.insert(path.clone());
         Ok(Staging { path, _lock: lock })
     }
 
@@ -38,8 +60,10 @@ impl Staging {
     pub fn add(&self, name: &str, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<Entry> {
         let path = self.path.join(name);
         let write = || -> io::Result<Entry> {
+            let opened = lock_opened();
             fs::create_dir_all(path.parent().unwrap_or(&self.path))?;
             let mut out = BufWriter::new(Digesting::new(File::create(&path)?));
+            drop(opened);
             panics::contain(|| fill(&mut out)).map_err(io::Error::other)??;
             Ok(out.into_inner().map_err(io::IntoInnerError::into_error)?.entry(name))
         };
