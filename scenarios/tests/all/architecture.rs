@@ -115,7 +115,7 @@ fn refusals_are_shown_and_the_default_roles_are_not() {
     );
     let frames = frames(&folder, "--detail high");
     assert_eq!(frames[2].0, "The API server answers kubectl with 403 Forbidden, for Namespace a.");
-    assert_eq!(frames[3].0, "The command ends with exit code 1: kubectl create namespace");
+    assert_eq!(frames[3].0, "The command ends with exit code 1: kubectl create namespace a --as=bob");
     assert_eq!(frames.iter().filter(|frame| frame.0.contains("writes the new ClusterRole")).count(), 1);
     find(&frames, ["to create a new pod.", "403 Forbidden, for a new pod.", "kubectl get pods", "exit code 1"]);
 }
@@ -188,7 +188,7 @@ fn a_large_cluster_is_folded_and_an_object_can_be_chosen() {
         kubectl("create deployment shop --image=nginx"); run_for("20s");"#,
     );
     let frames = frames(&folder, "--of deployment/shop");
-    let [_, last] = find(&frames, ["You type: kubectl create deployment", "61 ready"]);
+    let [_, last] = find(&frames, ["You type: kubectl create deployment shop", "61 ready"]);
     assert!(count(&last, "40 nodes, 61 pods") == 1 && last.len() < 60_000, "{last}");
     assert!(frames.len() < 37 && !frames.iter().any(|frame| frame.0.contains("web")));
 }

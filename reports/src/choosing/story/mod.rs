@@ -342,7 +342,7 @@ impl Story {
         }
     }
 
-    /// The same with `the pod` instead of its name, which stands in the title of a picture, and with short commands.
+    /// The same with `the pod` instead of its name, which stands in the title of a picture, and without Secrets' values.
     pub(crate) fn unnamed(&self) -> Story {
         let kind = self.object.split(' ').next().unwrap_or_default().to_lowercase();
         let belongs = |next: char| next.is_ascii_alphanumeric() || matches!(next, '-' | '.');
@@ -351,7 +351,7 @@ impl Story {
             // The other steps of a client are sentences. The line of a real program is known by its flags.
             let is_line = step.text.starts_with(&step.component) || step.text.contains(" -");
             if step.kind == SpanKind::Command && is_line {
-                step.text = shorten_command(&step.text);
+                step.text = hide_secret_values(&step.text);
             }
             let whole = step.text.split_once(&self.object).filter(|(_, after)| !after.starts_with(belongs));
             if let Some((before, after)) = whole {
@@ -365,6 +365,14 @@ impl Story {
 /// `kubectl create secret`. Flags, further operands and the input may have the value of a Secret.
 pub(crate) fn shorten_command(line: &str) -> String {
     Vec::from_iter(line.split_whitespace().take(3).take_while(|word| !word.starts_with('-'))).join(" ")
+}
+
+/// A reader of a chain of steps needs flags such as `--replicas=5`, so only a command that may fill a Secret is cut.
+pub(crate) fn hide_secret_values(line: &str) -> String {
+    if line.to_lowercase().contains("secret") || line.starts_with("helm") {
+        return shorten_command(line);
+    }
+    line.to_owned()
 }
 
 /// The steps in one sentence: the alternative text of a picture.
