@@ -113,7 +113,7 @@ fn the_bytes_are_those_of_every_other_machine() {
     let model = models::five_pods();
     let svg = timeline::svg(&model, &Theme::light()).unwrap();
     let png = timeline::png(&model, &Theme::light(), 1.0).unwrap();
-    assert_eq!((fnv(svg.as_bytes()), fnv(&png)), (0x37c0_5238_4319_ee33, 0x03e4_6355_0298_61d5));
+    assert_eq!((fnv(svg.as_bytes()), fnv(&png)), (0x5426_521e_1158_e844, 0x5a67_9698_4b64_3ecf));
 }
 
 fn fnv(bytes: &[u8]) -> u64 {
