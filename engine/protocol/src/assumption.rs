@@ -156,16 +156,22 @@ pub enum AssumptionKind {
     /// A file of jobs has a column that is not read.
     UnreadColumn,
     /// The process IDs of a node are limited, and processes that are not counted would make a difference.
+    #[doc(hidden)]
     ProcessIds,
     /// A client would check the certificate of a pod.
+    #[doc(hidden)]
     PodCertificate,
     /// A program asks for the architecture of a node that is not labelled as x86. The subject is the node's name.
+    #[doc(hidden)]
     Architecture,
     /// An image starts on a node of an architecture for which it may not be built.
+    #[doc(hidden)]
     ImageArchitecture,
     /// A client of the API is served with the token of a ServiceAccount that was deleted.
+    #[doc(hidden)]
     ClientToken,
     /// The objects that a client of the API reads may not fit in its memory.
+    #[doc(hidden)]
     ClientMemory,
 }
 
