@@ -75,7 +75,7 @@ pub(super) fn exit_code(signal: usize) -> u8 {
     SIGNALLED.saturating_add(u8::try_from(signal).unwrap_or(0))
 }
 
-/// The exit code of an interrupted pass of `--watch`. Nobody waits for its files, so it must write none.
+/// The exit code of an interrupted pass of `--watch`. Its files would be out of date, so it must write none.
 pub(super) fn find_abandoned_pass_code(interrupt: &Interrupt) -> Option<u8> {
     let signal = interrupt.signal()?;
     host_files::accesses::is_observed().then_some(exit_code(signal))

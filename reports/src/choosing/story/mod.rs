@@ -342,7 +342,7 @@ impl Story {
         }
     }
 
-    /// The same with `the pod` instead of its name, which stands in the title of a picture, and without Secrets' values.
+    /// The same without Secrets' values, and with `the pod` instead of its name, which stands in a picture's title.
     pub(crate) fn unnamed(&self) -> Story {
         let kind = self.object.split(' ').next().unwrap_or_default().to_lowercase();
         let belongs = |next: char| next.is_ascii_alphanumeric() || matches!(next, '-' | '.');
