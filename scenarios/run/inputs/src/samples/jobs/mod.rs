@@ -44,6 +44,8 @@ pub struct JobsChoice {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct JobRow {
     pub line: usize,
+    /// The line that the job would have in a sorted file with nothing but headings and jobs, so the first is 2.
+    pub number: usize,
     /// Since the file was opened.
     pub arrival: Nanos,
     pub duration: Nanos,
@@ -86,6 +88,7 @@ pub struct JobsFile {
     columns: Arc<Columns>,
     first: Option<Moment>,
     latest: Nanos,
+    jobs_read: usize,
     comments: u64,
 }
 
@@ -142,7 +145,7 @@ impl JobsFile {
         let columns = Columns::find(&headings, delimiter, choice).map_err(|error| (Some(line), error))?;
         reader.delimiter = delimiter;
         while reader.take_row()?.is_some_and(|row| row.0 < line) {}
-        Ok(JobsFile { reader, columns: Arc::new(columns), first: None, latest: 0, comments: 0 })
+        Ok(JobsFile { reader, columns: Arc::new(columns), first: None, latest: 0, jobs_read: 0, comments: 0 })
     }
 
     /// The first decimal mark that a number shows. It ends at a damaged row, which `check_rows` will report.
@@ -199,7 +202,8 @@ impl JobsFile {
         let at_line = |error| (Some(*line), error);
         self.columns.check_width(row).map_err(at_line)?;
         let arrival = self.read_arrival(row).map_err(at_line)?;
-        Ok(JobRow { line: *line, arrival, ..self.columns.read_job(row).map_err(at_line)? })
+        self.jobs_read += 1;
+        Ok(JobRow { line: *line, number: self.jobs_read + 1, arrival, ..self.columns.read_job(row).map_err(at_line)? })
     }
 
     /// Dates and times of day count from the first job.

@@ -33,6 +33,7 @@ fn every_column_is_read() {
     );
     let expected = JobRow {
         line: 2,
+        number: 2,
         arrival: 90_000_000_000,
         duration: 5_400_000_000_000,
         pods: 4,
