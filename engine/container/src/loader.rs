@@ -44,7 +44,11 @@ impl Container {
         let name = argv.first().ok_or(Errno::NotFound)?;
         let mut path = match self.find_program(name, env.get("PATH")) {
             Err(Errno::NotFound) => {
-                return Ok((self.unlisted_program(argv).ok_or(Errno::NotFound)?, args.into(), name.as_str().into()));
+                let program = self.unlisted_program(argv);
+                if program.is_none() {
+                    self.files.miss_driver_file(name);
+                }
+                return Ok((program.ok_or(Errno::NotFound)?, args.into(), name.as_str().into()));
             }
             found => found?,
         };

@@ -174,6 +174,17 @@ impl PodWorker {
         self.container_mut(n).program.is_guessed |= waits;
     }
 
+    /// The n-th container has missed a program or a device file. Reports it if the container has a device.
+    pub(super) fn report_driver_file(&self, n: usize, name: &str, ctx: &mut Context<'_, '_>) {
+        let Some(resources) = self.spec_of(n).and_then(|spec| spec.resources.as_ref()) else { return };
+        let has_claim = resources.claims.as_ref().is_some_and(|claims| !claims.is_empty());
+        // Only extended resources have a domain. Charts set them to 0 to ask for none.
+        let mut extended = resources.limits.iter().flatten().filter(|(resource, _)| resource.contains('/'));
+        if has_claim || extended.any(|(_, amount)| amount.0 != "0") {
+            self.assumption(n, AssumptionKind::DriverFile).subject(name).report(ctx.out);
+        }
+    }
+
     /// The spec of the n-th container, unless programs are switched off or trusted, or a saved cluster shows it.
     fn undescribed_spec(&self, n: usize, ctx: &Context<'_, '_>) -> Option<&api::Container> {
         let kubelet = &ctx.setup.kubelet;

@@ -114,6 +114,7 @@ impl PodWorker {
         let Some(missing) = missing.or_else(|| self.misspelt_component(n, ctx.index, ctx.setup)) else {
             return false;
         };
+        self.report_driver_file(n, missing, ctx);
         let why = format!(
             "{START_ERROR}: failed to create shim task: OCI runtime create failed: runc create failed: unable to start \
              container process: exec: {missing:?}: executable file not found in $PATH: unknown"

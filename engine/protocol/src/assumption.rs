@@ -173,6 +173,18 @@ pub enum AssumptionKind {
     /// The objects that a client of the API reads may not fit in its memory.
     #[doc(hidden)]
     ClientMemory,
+    /// A container with a device misses a program or a file that the device's driver could have brought.
+    #[doc(hidden)]
+    DriverFile,
+    /// The clock of a real controller differs from that of the cluster.
+    #[doc(hidden)]
+    ControllerClock,
+    /// A column of a file of jobs has no unit, and its numbers may not have the usual one.
+    #[doc(hidden)]
+    ColumnUnit,
+    /// A file of jobs says when they ended, but not when they started.
+    #[doc(hidden)]
+    JobStart,
 }
 
 /// An assumption that a run has made.

@@ -41,7 +41,8 @@ pub(super) struct ControllerArgs {
 impl AllowController {
     fn permit(&self) -> Permit {
         let programs = self.allow_controller.iter().cloned().collect();
-        Permit { launcher: Arc::new(real_time::Controllers), programs, given: None, setup: Vec::new(), trial: None }
+        let launcher = Arc::new(real_time::Controllers);
+        Permit { launcher, read_clock: unix_nanos, programs, given: None, setup: Vec::new(), trial: None }
     }
 
     pub(super) fn is_given(&self) -> bool {

@@ -46,6 +46,32 @@ fn only_the_command_line_starts_a_controller() {
 }
 
 #[test]
+fn a_clock_that_differs_from_the_controller_s_is_reported() {
+    let folder = Folder::new("controller-clock");
+    let run_after = |setup: &str| {
+        folder.write("it.rhai", &format!(r#"{setup}; real_controller("idle", "sleep 60"); run_for("100ms");"#));
+        folder.run("run it.rhai --allow-controller sleep --strict --format transcript")
+    };
+    run_after("cluster()").ends(0);
+    run_after(r#"cluster(); run_for("5m")"#).ends(5).says("more than a minute ahead of the real one");
+
+    folder.write("it.rhai", "cluster();");
+    let serve = |speed| {
+        folder.run_words(&["serve", "it.rhai", "--controller", "sleep 60", "--speed", speed, "--", "sleep", "3"])
+    };
+    serve("100x").ends(0).prints_error("more than a minute ahead of the real one");
+    assert!(!serve("1x").ends(0).stderr.contains("clock"));
+}
+
+#[test]
+fn a_sweep_names_the_commands_that_start_controllers() {
+    let folder = Folder::new("controller-sweep");
+    folder.write("it.rhai", r#"cluster(#{ nodes: setting("nodes", 1) }); real_controller("idle", "sleep 60");"#);
+    let outcome = folder.run("sweep it.rhai --compare --set nodes=1,2");
+    outcome.ends(2).prints_error("only `run`, `serve` and `explore` start real controllers");
+}
+
+#[test]
 fn a_controller_that_cannot_work_is_neither_a_finding_nor_a_pass() {
     let folder = prepare("broken", &[CREATE]);
     let try_command = |command: &str, more: &[&str]| {

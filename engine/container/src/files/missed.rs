@@ -4,7 +4,7 @@
 //! the simulator's; if it has missed none, it is the script's.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use super::Files;
 use crate::Pid;
@@ -18,6 +18,8 @@ pub(crate) struct Missed {
     pub session: Option<Pid>,
     /// The latest ones. Reading takes `&Files`, hence the lock; a clone shares nothing.
     paths: Mutex<VecDeque<String>>,
+    /// The first thing that any process has missed, and that the driver of a device could have brought.
+    pub of_driver: OnceLock<String>,
 }
 
 impl Missed {
@@ -28,7 +30,7 @@ impl Missed {
 
 impl Clone for Missed {
     fn clone(&self) -> Self {
-        Missed { session: self.session, paths: Mutex::new(self.paths().clone()) }
+        Missed { session: self.session, paths: Mutex::new(self.paths().clone()), of_driver: self.of_driver.clone() }
     }
 }
 
@@ -41,8 +43,20 @@ impl Files {
         found
     }
 
+    /// Notes a missing program or device file. Until the first program has started, it is the host that looks.
+    pub(crate) fn miss_driver_file(&self, name: &str) {
+        if self.missed.session.is_some() {
+            self.missed.of_driver.get_or_init(|| name.to_owned());
+        }
+    }
+
     /// Notes an absolute path that does not exist.
     pub(crate) fn miss(&self, path: &str) {
+        // The folders in `/dev`, such as `shm`, do not belong to drivers.
+        if path.strip_prefix("/dev/").is_some_and(|name| !name.contains('/')) {
+            self.miss_driver_file(path);
+        }
+
         // Tools try their optional settings.
         let is_optional = path.starts_with("/root/.");
         let is_own = || self.processes.table.get(&self.actor.pid).map(|it| it.session) == self.missed.session;

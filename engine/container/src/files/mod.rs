@@ -403,6 +403,9 @@ impl Files {
     /// # Errors
     /// It does not exist, is no directory, or may not be read.
     pub fn list(&self, path: &str) -> Result<Vec<Arc<str>>, Errno> {
+        if path.trim_end_matches('/') == "/dev" {
+            self.miss_driver_file("/dev/*");
+        }
         match &self.readable(path)?.kind {
             Kind::Directory(names) => Ok(names.keys().cloned().collect()),
             _ => Err(Errno::NotDirectory),

@@ -20,6 +20,12 @@ impl Container {
     pub fn take_architecture_reads(&mut self) -> Vec<Option<Arc<str>>> {
         std::mem::take(&mut self.architecture_reads)
     }
+
+    /// The first program or device file that was missed since the last call. A real driver could have brought it.
+    #[doc(hidden)]
+    pub fn take_missed_driver_file(&mut self) -> Option<String> {
+        self.files.missed.of_driver.take()
+    }
 }
 
 impl System<'_> {

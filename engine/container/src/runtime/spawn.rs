@@ -164,6 +164,7 @@ impl System<'_> {
         if found == Err(Errno::NotFound) {
             // A script that asks for a program may give up without it.
             self.container.files.miss(&format!("/usr/bin/{name}"));
+            self.container.files.miss_driver_file(name);
         }
         found
     }

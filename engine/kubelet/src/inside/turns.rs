@@ -124,6 +124,9 @@ impl PodWorker {
             let node = &ctx.setup.nodes[ctx.index as usize].name;
             self.assumption(n, AssumptionKind::Architecture).subject(&**node).report(ctx.out);
         }
+        if let Some(name) = inside.container.take_missed_driver_file() {
+            self.report_driver_file(n, &name, ctx);
+        }
         let overruns = inside.container.take_overruns();
         let program = &mut self.container_mut(n).program;
         program.printed = printed;

@@ -22,6 +22,8 @@ use crate::real_programs::Action;
 #[derive(Clone)]
 pub struct Permit {
     pub launcher: Arc<dyn Launcher>,
+    /// The real time, which the controllers see. [ns since 1970]
+    pub read_clock: fn() -> i64,
     /// The programs that a script may start.
     pub programs: BTreeSet<String>,
     /// The controller of the command line.

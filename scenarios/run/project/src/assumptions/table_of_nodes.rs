@@ -5,7 +5,7 @@ use wavetank_engine::assumption::AssumptionKind;
 use super::table::Row;
 
 /// They follow the rows of `table`, in the order of [`AssumptionKind`].
-pub(super) const ROWS: [Row; AssumptionKind::ClientMemory as usize - AssumptionKind::SavedTolerations as usize] = [
+pub(super) const ROWS: [Row; AssumptionKind::JobStart as usize - AssumptionKind::SavedTolerations as usize] = [
     Row {
         kind: AssumptionKind::NodePath,
         id: "node-path",
@@ -169,5 +169,45 @@ pub(super) const ROWS: [Row; AssumptionKind::ClientMemory as usize - AssumptionK
         what: "the `api_clients` of {object} read objects that would take {detail}",
         assumed: "the pods are assumed not to be OOMKilled",
         setting: Some("the annotation `wavetank.dev/memory`"),
+    },
+    Row {
+        kind: AssumptionKind::DriverFile,
+        id: "driver-file",
+        when: "A container with a claim for a device, or with an extended resource, misses a program such as \
+               `nvidia-smi` or a file in `/dev`, or lists that folder.",
+        then: "The device's driver adds nothing to the container.",
+        what: "{object} has a device, and looks for `{subject}`",
+        assumed: "the device's driver is assumed to add no programs or files to the container",
+        setting: Some("the annotation `wavetank.dev/run`"),
+    },
+    Row {
+        kind: AssumptionKind::ControllerClock,
+        id: "controller-clock",
+        when: "A real controller runs while the cluster's clock differs from the real one by more than a minute, as \
+               after a long `run_for` or under `serve --speed`.",
+        then: "The controller goes on with the real clock. So it finds wrong ages in timestamps, and at another speed \
+               its delays have other lengths in the cluster.",
+        what: "the cluster's clock is more than a minute {detail} the real one, which {object} reads",
+        assumed: "the controller is assumed not to depend on the ages of objects or on its own delays",
+        setting: Some("`wavetank serve` at real speed, which aligns the clocks after its setup script"),
+    },
+    Row {
+        kind: AssumptionKind::ColumnUnit,
+        id: "column-unit",
+        when: "A [file of jobs](jobs.md) gives no unit for its durations although its arrivals are not in seconds, or \
+               for a request of 1,000 CPUs or more.",
+        then: "The durations are seconds, and the requests are cores.",
+        what: "the column `{subject}` of {object} has no unit",
+        assumed: "its numbers are assumed to be {detail}",
+        setting: Some("`units` of `submit_jobs`"),
+    },
+    Row {
+        kind: AssumptionKind::JobStart,
+        id: "job-start",
+        when: "A [file of jobs](jobs.md) has a column `end`, but neither `start` nor `duration`.",
+        then: "Each job runs for the time from its arrival to its end, which includes any wait in the real cluster.",
+        what: "{object} says when its jobs ended, but not when they started",
+        assumed: "they are assumed not to have waited, so each runs from its arrival to its end",
+        setting: Some("`start` in `columns` of `submit_jobs`"),
     },
 ];

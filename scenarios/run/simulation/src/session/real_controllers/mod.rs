@@ -22,6 +22,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use diagnostics::Diagnostic;
 use inputs::real_controllers::{Controller, Permit, Process as RealProcess, WriteFault, WriteName};
 use inputs::real_programs::Action;
+use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::custom::CustomSpec;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::Kind;
@@ -41,6 +42,8 @@ const SECOND: Nanos = 1_000_000_000;
 /// The intervals while time follows the clock, and while it does not or a trial only waits.
 const TICK: Nanos = SECOND / 200;
 const SKIP: Nanos = SECOND / 20;
+/// A larger difference between the cluster's clock and the real one is reported.
+const MAX_CLOCK_DIFFERENCE: Nanos = 60 * SECOND;
 /// Limit on what is kept of a controller's output. [bytes]
 const MAX_OUTPUT: usize = 1 << 20;
 
@@ -123,8 +126,10 @@ impl ControllerError {
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
             ControllerError::NotAllowed(program) => {
-                Diagnostic::new(format!("the script may not start the program `{program}`"))
-                    .with_plain_hint(format!("if you trust the script, add --allow-controller {program}"))
+                Diagnostic::new(format!("the script may not start the program `{program}`")).with_plain_hint(format!(
+                    "only `run`, `serve` and `explore` start real controllers; if you trust the script, use one of \
+                     them with --allow-controller {program}"
+                ))
             }
             ControllerError::NoCommand => Diagnostic::new("the command of the controller is empty"),
             ControllerError::NotStarted(program, why) => Diagnostic::new(format!("cannot run `{program}`: {why}")),
@@ -334,12 +339,26 @@ impl<'a> Supervisor<'a> {
             controller.record.log(self.session.now(), "the controller starts".to_owned());
         }
 
+        if controller.life.is_some() {
+            self.compare_clocks(permit, &controller.name);
+        }
+
         let hangs = self.session.world.is_hanging(process);
         if let Some(life) = controller.life.as_mut().filter(|life| life.is_suspended != hangs) {
             life.is_suspended = hangs;
             life.process().suspend(hangs);
         }
         Ok(())
+    }
+
+    /// The report has no figure, because that would differ from run to run.
+    fn compare_clocks(&mut self, permit: &Permit, name: &str) {
+        let world = &mut self.session.world;
+        let ahead = super::wall(world, world.now()).saturating_sub((permit.read_clock)());
+        if ahead.unsigned_abs() > MAX_CLOCK_DIFFERENCE {
+            let direction = if ahead > 0 { "ahead of" } else { "behind" };
+            world.report_assumption(AssumptionKind::ControllerClock.about(name.to_owned()).detail(direction));
+        }
     }
 
     fn end_life(&mut self, controller: &mut RealController) {
