@@ -11,6 +11,21 @@ fn partitions_are_allocated_and_fail_with_their_card() {
 }
 
 #[test]
+fn claims_find_what_drivers_publish() {
+    insta::assert_snapshot!(play("published", &format!("{HELPERS}{}", include_str!("published.rhai"))));
+}
+
+#[test]
+fn only_a_container_with_a_device_misses_the_files_of_a_driver() {
+    let folder = Folder::new("devices-driver-files");
+    folder.write("it.rhai", include_str!("driver_files.rhai"));
+    let result = folder.run("run it.rhai --strict --json").ends(5).json();
+    let assumptions = result["notices"]["assumptions"].as_array().unwrap();
+    let subjects = Vec::from_iter(assumptions.iter().map(|it| &it["subject"]));
+    assert_eq!(subjects, ["nvidia-smi", "nvcc", "/dev/fpga", "/dev/*", "nvidia-debugdump"]);
+}
+
+#[test]
 fn why_names_what_stops_a_claim() {
     let folder = Folder::new("devices-why");
     folder.write("it.rhai", &format!("{HELPERS}{}", include_str!("obstacles.rhai")));
@@ -64,6 +79,11 @@ fn wrong_descriptions_name_their_cause() {
         r#"devices: #{ model: "t4", sharing: "partitions" }"#,
         r#"devices: #{ driver: "fpga.example.com", sharing: "memory" }"#,
         r#"devices: #{ driver: "fpga.example.com", attributes: #{ "a-b": 1 } }"#,
+        r#"devices: #{ model: "t4", attributes: #{ driverVersion: #{ version: "570.08" } } }"#,
+        r#"devices: #{ model: "t4", attributes: #{ speed: 1.5 } }"#,
+        r#"devices: #{ model: "t4", capacity: #{ cores: "many" } }"#,
+        r#"devices: #{ model: "t4", capacity: #{ cores: #{ value: 8, policy: #{} } } }"#,
+        r#"devices: #{ model: "t4", capacity: #{ cores: #{ value: 8, requestPolicy: #{ "default": 1 } } } }"#,
     ];
     let mut scripts = Vec::from(wrong.map(|keys| format!("cluster(#{{ nodes: [#{{ {keys} }}] }});")));
     scripts.push(r#"cluster(#{ nodes: [#{ devices: #{ model: "t4" } }] }); device_down("worker-1", "gpu-1");"#.into());

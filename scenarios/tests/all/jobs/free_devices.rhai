@@ -1,5 +1,5 @@
 cluster(#{ nodes: [
-    #{ name: "shared", devices: #{ model: "t4", count: 2, sharing: "memory" } },
+    #{ name: "shared", devices: #{ model: "t4", count: 2, memory: "16Gi", sharing: "memory" } },
     #{ name: "split", devices: #{ model: "a100-40gb", count: 2, sharing: "partitions" } },
 ] });
 

@@ -62,7 +62,7 @@ fn shares_of_cards_and_preemption_count_in_both_simulations() {
     // Two halves fill the card. The urgent job takes the CPUs of the first, which then begins again.
     let file = "arrival,duration,cpu,device_memory,priority\n0,1h,3,8Gi,0\n0,1h,0,8Gi,5\n30m,30m,4,,9\n";
     for (name, keys) in [("whole", WHOLE), ("alone", ALONE)] {
-        let nodes = r#"nodes: [#{ cpu: "4", devices: #{ model: "t4", sharing: "memory" } }]"#;
+        let nodes = r#"nodes: [#{ cpu: "4", devices: #{ model: "t4", memory: "16Gi", sharing: "memory" } }]"#;
         let measured = replay(&format!("cards-{name}"), &format!("{nodes}, {keys}"), file);
         assert_near(&measured, "jobs last_end", 7_200.0, 30.0);
         assert_near(&measured, "allocated gpu.nvidia.com", 100.0 * 1.25 / 2.0, 0.5);

@@ -9,31 +9,31 @@ use std::sync::Arc;
 use diagnostics::Diagnostic;
 use k8s_openapi::api::resource::v1 as api;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use objects::{Kind, decode};
 use protocol::machines::NodeDevices;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
+use wavetank_engine::apiserver::validation::{self, Stored};
 
-use super::gpus::{GPUS, Gpu, MEMORY_SLICES, PROFILES};
+use super::gpus::{CAPACITIES, CUDA_VERSION, DRIVER_VERSION, GPUS, Gpu, MEMORY_SLICES, PROFILES, Partitions};
 use super::{fields, keys, known, names, number, quantity, text};
 use crate::hints;
 
 const NVIDIA: &str = "gpu.nvidia.com";
 /// The most devices of a node, without their partitions.
 const MAX_DEVICES: u64 = 128;
-/// The API's limits for a slice whose devices may get taints, and for one device.
+/// The API's limits for a slice whose devices may get taints.
 const DEVICES_PER_SLICE: usize = 64;
 const COUNTER_SETS_PER_SLICE: usize = 8;
-const MAX_ATTRIBUTES: usize = 31;
-const MAX_ATTRIBUTE_NAME: usize = 32;
-const MAX_ATTRIBUTE_VALUE: usize = 64;
-const MAX_DRIVER_NAME: usize = 63;
 
 type Attributes = BTreeMap<String, api::DeviceAttribute>;
+type Capacities = BTreeMap<String, api::DeviceCapacity>;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy)]
 enum Sharing {
     Exclusive,
-    Memory,
-    Partitions,
+    Capacity,
+    Partitions(&'static Partitions),
 }
 
 /// Several devices of one kind.
@@ -41,9 +41,10 @@ struct Description<'a> {
     gpu: Option<&'static Gpu>,
     driver: &'a str,
     count: u64,
-    memory: Option<String>,
     sharing: Sharing,
     attributes: Attributes,
+    /// Only those that the description states.
+    capacities: Capacities,
 }
 
 /// What one driver publishes for a node.
@@ -69,6 +70,7 @@ pub(super) fn read_devices(value: &Value) -> Result<Option<Arc<NodeDevices>>, Di
     let mut others = 0;
     for entry in value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice) {
         let description = Description::read(entry)?;
+        description.validate()?;
         if description.count > MAX_DEVICES - gpus - others {
             return Err(format!("a node can have at most {MAX_DEVICES} `devices`").into());
         }
@@ -119,34 +121,81 @@ fn make_text(text: impl Into<String>) -> api::DeviceAttribute {
     api::DeviceAttribute { string: Some(text.into()), ..Default::default() }
 }
 
-fn read_attribute(name: &str, value: &Value) -> Result<api::DeviceAttribute, Diagnostic> {
-    let is_identifier = name.starts_with(|first: char| !first.is_ascii_digit())
-        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
-    if !is_identifier || name.len() > MAX_ATTRIBUTE_NAME || name == "memory" {
-        return Err(format!(
-            "the name of an attribute must have up to {MAX_ATTRIBUTE_NAME} letters, digits and `_`, and cannot be \
-             `memory`, not \"{name}\""
-        )
-        .into());
-    }
-    match value {
-        Value::String(text) if text.len() <= MAX_ATTRIBUTE_VALUE => Ok(make_text(text)),
-        Value::Bool(flag) => Ok(api::DeviceAttribute { bool: Some(*flag), ..Default::default() }),
-        _ if value.is_i64() => Ok(api::DeviceAttribute { int: value.as_i64(), ..Default::default() }),
-        _ => Err(format!(
-            "the attribute `{name}` must be a string of up to {MAX_ATTRIBUTE_VALUE} bytes, a whole number, true or \
-             false, not {value}"
-        )
-        .into()),
+/// Reads a plain value, or the API's form, such as `#{ version: "1.2.3" }`. Anything else gets no value.
+fn read_attribute(value: &Value) -> api::DeviceAttribute {
+    let get = |field: &str| value.get(field).unwrap_or(value);
+    api::DeviceAttribute {
+        string: get("string").as_str().map(str::to_owned),
+        int: get("int").as_i64(),
+        bool: get("bool").as_bool(),
+        version: value["version"].as_str().map(str::to_owned),
+        ..Default::default()
     }
 }
 
-fn make_capacity(memory: String) -> BTreeMap<String, api::DeviceCapacity> {
-    BTreeMap::from([("memory".to_owned(), api::DeviceCapacity { value: Quantity(memory), request_policy: None })])
+fn list_gpu_attributes(gpu: &Gpu) -> Attributes {
+    let mut attributes = Attributes::new();
+    let texts =
+        [("type", "gpu"), ("brand", "Nvidia"), ("productName", gpu.product), ("architecture", gpu.architecture)];
+    for (name, text) in texts {
+        attributes.insert(name.to_owned(), make_text(text));
+    }
+    for (name, version) in [
+        ("cudaComputeCapability", gpu.compute_capability),
+        ("cudaDriverVersion", CUDA_VERSION),
+        ("driverVersion", DRIVER_VERSION),
+    ] {
+        let version = Some(version.to_owned());
+        attributes.insert(name.to_owned(), api::DeviceAttribute { version, ..Default::default() });
+    }
+    attributes
+}
+
+fn make_capacity(amount: String) -> api::DeviceCapacity {
+    api::DeviceCapacity { value: Quantity(amount), request_policy: None }
+}
+
+/// Reads a quantity, or the API's form with a `value` and a `requestPolicy`.
+fn read_capacity(name: &str, value: &Value) -> Result<api::DeviceCapacity, Diagnostic> {
+    let amount = quantity(name, value.get("value").unwrap_or(value))?;
+    if !value.is_object() {
+        return Ok(make_capacity(amount));
+    }
+    let decoded = decode::decode_as(value).map_err(|error| format!("the capacity `{name}`: {error}"))?;
+    match decoded.problems.first() {
+        Some(problem) => Err(format!("the capacity `{name}`: {problem}").into()),
+        None => Ok(decoded.object),
+    }
+}
+
+fn list_partition_capacities(amounts: &[u64]) -> Capacities {
+    let mut capacities = Capacities::new();
+    for ((name, unit), amount) in CAPACITIES.into_iter().zip(amounts) {
+        capacities.insert(name.to_owned(), make_capacity(format!("{amount}{unit}")));
+    }
+    capacities
 }
 
 fn make_counters(slices: std::ops::Range<u64>) -> BTreeMap<String, api::Counter> {
     slices.map(|slice| (format!("memory-slice-{slice}"), api::Counter { value: Quantity("1".to_owned()) })).collect()
+}
+
+fn read_sharing(name: Option<&str>, gpu: Option<&'static Gpu>, has_own_memory: bool) -> Result<Sharing, Diagnostic> {
+    match (name, gpu.and_then(|gpu| gpu.partitions.as_ref())) {
+        (None, _) => Ok(Sharing::Exclusive),
+        (Some("memory"), _) if gpu.is_none() && !has_own_memory => {
+            Err(Diagnostic::new("`sharing: \"memory\"` needs the device's `memory`"))
+        }
+        (Some("memory" | "capacity"), _) => Ok(Sharing::Capacity),
+        (Some("partitions"), Some(partitions)) if !has_own_memory => Ok(Sharing::Partitions(partitions)),
+        (Some("partitions"), _) => {
+            let models = Vec::from_iter(GPUS.iter().filter(|gpu| gpu.partitions.is_some()).map(|gpu| gpu.model));
+            Err(format!("only {} have partitions, and only with their own memory", models.join(", ")).into())
+        }
+        (Some(other), _) => {
+            Err(format!("`sharing` must be \"memory\", \"capacity\" or \"partitions\", not \"{other}\"").into())
+        }
+    }
 }
 
 impl<'a> Description<'a> {
@@ -161,7 +210,8 @@ impl<'a> Description<'a> {
             (None, Some(NVIDIA)) => {
                 return Err(format!("the devices of {NVIDIA} need a `model`, and no `driver`").into());
             }
-            (None, Some(name)) if name.len() <= MAX_DRIVER_NAME && names::dns_subdomain(name).is_empty() => name,
+            // It is also the name of a DeviceClass.
+            (None, Some(name)) if names::dns_subdomain(name).is_empty() => name,
             (None, Some(name)) => {
                 return Err(format!("`driver` must be a name like \"fpga.example.com\", not \"{name}\"").into());
             }
@@ -171,64 +221,64 @@ impl<'a> Description<'a> {
         if count == 0 {
             return Err(Diagnostic::new("`count` must be at least 1; `devices: []` stands for none"));
         }
-        let own_memory = map.get("memory").map(|memory| quantity("memory", memory)).transpose()?;
-        let has_partitions = own_memory.is_none() && gpu.is_some_and(|gpu| gpu.has_partitions);
-        let memory = own_memory.or(gpu.map(|gpu| format!("{}Gi", gpu.memory)));
-        let sharing = match text(map, "sharing")? {
-            None => Sharing::Exclusive,
-            Some("memory") if memory.is_some() => Sharing::Memory,
-            Some("memory") => return Err(Diagnostic::new("`sharing: \"memory\"` needs the device's `memory`")),
-            Some("partitions") if has_partitions => Sharing::Partitions,
-            Some("partitions") => {
-                let models = Vec::from_iter(GPUS.iter().filter(|gpu| gpu.has_partitions).map(|gpu| gpu.model));
-                return Err(
-                    format!("only {} have partitions, and only with their own memory", models.join(", ")).into()
-                );
-            }
-            Some(other) => {
-                return Err(format!("`sharing` must be \"memory\" or \"partitions\", not \"{other}\"").into());
-            }
-        };
 
-        let mut attributes = Attributes::new();
-        if let Some(gpu) = gpu {
-            let version = Some(gpu.compute_capability.to_owned());
-            attributes
-                .insert("cudaComputeCapability".to_owned(), api::DeviceAttribute { version, ..Default::default() });
-            for (name, text) in [("type", "gpu"), ("productName", gpu.product), ("architecture", gpu.architecture)] {
-                attributes.insert(name.to_owned(), make_text(text));
+        let mut capacities = Capacities::new();
+        let memory = map.get("memory").map(|memory| ("memory", memory));
+        for (name, value) in fields(map, "capacity", "#{ bandwidth: \"100G\" }")?.into_iter().chain(memory) {
+            capacities.insert(name.to_owned(), read_capacity(name, value)?);
+        }
+        let mut attributes = gpu.map_or_else(Attributes::new, list_gpu_attributes);
+        for (name, value) in fields(map, "attributes", "#{ vendor: \"acme\" }")? {
+            attributes.insert(name.to_owned(), read_attribute(value));
+        }
+        let sharing = read_sharing(text(map, "sharing")?, gpu, capacities.contains_key("memory"))?;
+        Ok(Description { gpu, driver, count, sharing, attributes, capacities })
+    }
+
+    /// Lets the API server's rules judge one of the devices. The slices that it refuses would just be missing.
+    fn validate(&self) -> Result<(), Diagnostic> {
+        let mut pool = Pool::default();
+        self.add_device(0, &mut pool);
+        let meta = ObjectMeta { name: Some("slice".to_owned()), ..Default::default() };
+        for mut spec in pool.make_slices(self.driver) {
+            spec.pool.name = "pool".to_owned();
+            spec.all_nodes = Some(true);
+            let slice = Stored { meta: &meta, content: &json!({"spec": spec}) };
+            if let Some(error) = validation::stored_create(Kind::RESOURCE_SLICE, slice).first() {
+                return Err(format!("the ResourceSlice for these `devices` is invalid: {error}").into());
             }
         }
-        for (name, value) in fields(map, "attributes", "#{ vendor: \"acme\" }")? {
-            attributes.insert(name.to_owned(), read_attribute(name, value)?);
-        }
-        // A partition gets three more.
-        if attributes.len() + 3 > MAX_ATTRIBUTES {
-            return Err(format!("a device can have at most {} `attributes`", MAX_ATTRIBUTES - 3).into());
-        }
-        Ok(Description { gpu, driver, count, memory, sharing, attributes })
+        Ok(())
     }
 
     fn add_device(&self, index: u64, pool: &mut Pool) {
         let mut attributes = self.attributes.clone();
-        if self.gpu.is_some() {
+        let mut capacities = Capacities::new();
+        if let Some(gpu) = self.gpu {
             attributes.insert("uuid".to_owned(), make_text(format!("GPU-{index}")));
+            capacities.insert("memory".to_owned(), make_capacity(gpu.memory.to_owned()));
         }
+        if let Sharing::Partitions(partitions) = self.sharing {
+            // The driver gives such a card the capacities of its largest partition.
+            capacities = list_partition_capacities(&partitions.amounts[PROFILES.len() - 1]);
+        }
+        capacities.extend(self.capacities.clone());
+
         let device = api::Device {
             name: format!("{}-{index}", if self.gpu.is_some() { "gpu" } else { "device" }),
             attributes: Some(attributes).filter(|all| !all.is_empty()),
-            capacity: self.memory.clone().map(make_capacity),
-            allow_multiple_allocations: (self.sharing == Sharing::Memory).then_some(true),
+            capacity: Some(capacities).filter(|all| !all.is_empty()),
+            allow_multiple_allocations: matches!(self.sharing, Sharing::Capacity).then_some(true),
             ..Default::default()
         };
-        match self.gpu {
-            Some(gpu) if self.sharing == Sharing::Partitions => self.add_partitioned_card(gpu, device, index, pool),
+        match self.sharing {
+            Sharing::Partitions(partitions) => self.add_partitioned_card(partitions, device, index, pool),
             _ => pool.devices.push(device),
         }
     }
 
     /// Offers the whole card and every partition that it could have. Counters keep two from using the same memory.
-    fn add_partitioned_card(&self, gpu: &Gpu, card: api::Device, index: u64, pool: &mut Pool) {
+    fn add_partitioned_card(&self, partitions: &Partitions, card: api::Device, index: u64, pool: &mut Pool) {
         let name = card.name.clone();
         let consume = |slices| {
             Some(vec![api::DeviceCounterConsumption { counter_set: name.clone(), counters: make_counters(slices) }])
@@ -236,18 +286,19 @@ impl<'a> Description<'a> {
         pool.counter_sets.push(api::CounterSet { name: name.clone(), counters: make_counters(0..MEMORY_SLICES) });
         pool.devices.push(api::Device { consumes_counters: consume(0..MEMORY_SLICES), ..card });
 
-        for profile in &PROFILES {
-            let memory = gpu.memory * profile.memory_slices / MEMORY_SLICES;
+        for (profile, amounts) in PROFILES.iter().zip(&partitions.amounts) {
+            let profile_name = format!("{}g.{}gb", profile.compute, partitions.slice_size * profile.memory_slices);
             let mut attributes = self.attributes.clone();
             attributes.insert("type".to_owned(), make_text("mig"));
-            attributes.insert("profile".to_owned(), make_text(format!("{}g.{memory}gb", profile.compute)));
+            attributes.insert("profile".to_owned(), make_text(&profile_name));
             attributes.insert("parentUUID".to_owned(), make_text(format!("GPU-{index}")));
             for start in profile.starts {
-                attributes.insert("uuid".to_owned(), make_text(format!("MIG-{index}-{}-{start}", profile.compute)));
+                let place = format!("{}-{start}", profile_name.replace('.', ""));
+                attributes.insert("uuid".to_owned(), make_text(format!("MIG-{index}-{place}")));
                 pool.devices.push(api::Device {
-                    name: format!("{name}-mig-{}g{memory}gb-{start}", profile.compute),
+                    name: format!("{name}-mig-{place}"),
                     attributes: Some(attributes.clone()),
-                    capacity: Some(make_capacity(format!("{memory}Gi"))),
+                    capacity: Some(list_partition_capacities(amounts)),
                     consumes_counters: consume(*start..start + profile.memory_slices),
                     ..Default::default()
                 });

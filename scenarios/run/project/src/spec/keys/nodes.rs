@@ -273,14 +273,20 @@ pub const DEVICES: &[Key] = &[
     key("count", "8", "the number of such devices (default 1). A node has at most 128"),
     key("memory", "\"48Gi\"", "the capacity `memory` of each device (default: that of the model)"),
     key(
+        "capacity",
+        "#{ bandwidth: \"100G\" }",
+        "further capacities: quantities, or maps with a `value` and a `requestPolicy` as in a ResourceSlice",
+    ),
+    key(
         "sharing",
         "\"memory\"",
-        "`\"memory\"` lets claims share a device until its memory is used up, and `\"partitions\"` offers the MIG \
-         partitions of a GPU too. Without it, one claim gets the whole device",
+        "`\"memory\"` or `\"capacity\"` lets claims share a device until one of its capacities is used up, and \
+         `\"partitions\"` offers the MIG partitions of a GPU too. Without it, one claim gets the whole device",
     ),
     key(
         "attributes",
         "#{ vendor: \"acme\" }",
-        "further attributes for selectors: strings, whole numbers, true or false",
+        "further attributes for selectors: strings, whole numbers, true, false, or maps with a `version`. A name may \
+         have a domain",
     ),
 ];
