@@ -32,6 +32,7 @@ mod descriptions;
 mod devices;
 mod diagnoses;
 mod disks;
+mod documented_methods;
 mod documents;
 mod effects;
 mod etcd;

@@ -17,7 +17,7 @@ pub(super) struct Vocabulary {
     pub host: Vec<(&'static str, &'static [&'static str])>,
     /// Those of a reconcile that have no receiver.
     pub inside: Vec<&'static str>,
-    /// Whether `api` or `cache` has a function of a name.
+    /// Whether a value that only closures get, such as `api` or a node, has a function of a name.
     pub is_method: fn(&str) -> bool,
 }
 

@@ -60,6 +60,12 @@ pub(crate) const FIELDS: [(&str, &[(&str, &str)]); 2] = [
     ),
 ];
 
+/// Whether the pod or a node has a function of this name.
+pub(crate) fn is_method(name: &str) -> bool {
+    let mut fields = FIELDS.iter().flat_map(|(_, fields)| *fields);
+    fields.any(|(field, _)| field.split_once('(').is_some_and(|(method, _)| method == name))
+}
+
 pub(super) fn register(engine: &mut Engine) {
     engine.register_type_with_name::<PluginPod>("pod");
     engine.register_type_with_name::<PluginNode>("node");
