@@ -187,7 +187,8 @@ impl Comparison {
         }
 
         let mut over_time = over_time::list_rows(&self.variants);
-        over_time.extend(over_time::list_waits_by_kind(&self.variants));
+        over_time.extend(over_time::list_waits_by_size(&self.variants));
+        over_time.extend(over_time::list_waits_by_group(&self.variants));
         let mut sections = [("at the end of the run:", of_pods), ("over the whole run:", over_time)];
         if self.has_jobs() {
             sections.reverse();

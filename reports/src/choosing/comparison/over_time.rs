@@ -100,50 +100,50 @@ pub(super) fn list_rows(variants: &[Variant]) -> Vec<Row> {
     rows
 }
 
-/// The mean waits by the size of the jobs, and by their group.
-pub(super) fn list_waits_by_kind(variants: &[Variant]) -> Vec<Row> {
-    let mut by_size = BTreeMap::new();
-    let mut by_group = BTreeMap::new();
-    let none = || vec![Waits::default(); variants.len()];
+fn make_mean_row(kind: &str, waits: &[Waits]) -> Row {
+    let means = waits.iter().map(Waits::compute_mean).collect();
+    Row::new(format!("mean wait, {kind}"), MetricUnit::Seconds, means).mark_lower_bounds(waits)
+}
+
+/// The waits of each variant by a property of the jobs; none if all jobs are alike in it.
+fn pool_by<K: Ord>(variants: &[Variant], list: fn(&Jobs) -> Vec<(K, &Waits)>) -> BTreeMap<K, Vec<Waits>> {
+    let mut pooled = BTreeMap::new();
     for (place, variant) in variants.iter().enumerate() {
-        for jobs in list_jobs(variant) {
-            for (size, waits) in &jobs.waits_by_size {
-                by_size.entry(size).or_insert_with(none)[place].add_all(waits);
-            }
-            for (group, waits) in &jobs.waits_by_group {
-                by_group.entry(group).or_insert_with(none)[place].add_all(waits);
-            }
+        for (key, waits) in list_jobs(variant).flat_map(list) {
+            pooled.entry(key).or_insert_with(|| vec![Waits::default(); variants.len()])[place].add_all(waits);
         }
+    }
+    if pooled.len() > 1 { pooled } else { BTreeMap::new() }
+}
+
+pub(super) fn list_waits_by_size(variants: &[Variant]) -> Vec<Row> {
+    let sizes = pool_by(variants, |jobs| jobs.waits_by_size.iter().map(|(size, it)| (size.clone(), it)).collect());
+    sizes.iter().map(|(size, waits)| make_mean_row(&size.to_string(), waits)).collect()
+}
+
+pub(super) fn list_waits_by_group(variants: &[Variant]) -> Vec<Row> {
+    pool_groups(variants).iter().map(|(name, waits)| make_mean_row(name, waits)).collect()
+}
+
+/// The title of each of the largest groups, and of all others together, with its waits in each variant.
+pub(super) fn pool_groups(variants: &[Variant]) -> Vec<(String, Vec<Waits>)> {
+    let groups = pool_by(variants, |jobs| jobs.waits_by_group.iter().map(|(name, it)| (name.clone(), it)).collect());
+    let mut groups = Vec::from_iter(groups);
+    groups.shared_sort_by_key(|(_, waits)| std::cmp::Reverse(waits.iter().map(Waits::count_jobs).sum::<u64>()));
+    let smaller = groups.split_off(MAX_GROUPS.min(groups.len()));
+    groups.shared_sort_by_key(|(group, _)| group.clone());
+    for (name, _) in &mut groups {
+        *name = if name.is_empty() { "no group".to_owned() } else { format!("group {}", cut(name, MAX_GROUP_NAME)) };
     }
 
-    let make_row = |kind: String, waits: &[Waits]| {
-        let means = waits.iter().map(Waits::compute_mean).collect();
-        Row::new(format!("mean wait, {kind}"), MetricUnit::Seconds, means).mark_lower_bounds(waits)
-    };
-    let mut rows = Vec::new();
-    if by_size.len() > 1 {
-        rows.extend(by_size.iter().map(|(size, waits)| make_row(size.to_string(), waits)));
+    let mut others = vec![Waits::default(); variants.len()];
+    for (pooled, waits) in smaller.iter().flat_map(|(_, waits)| waits.iter().enumerate()) {
+        others[pooled].add_all(waits);
     }
-    if by_group.len() > 1 {
-        let mut groups = Vec::from_iter(by_group);
-        groups.shared_sort_by_key(|(_, waits)| std::cmp::Reverse(waits.iter().map(Waits::count_jobs).sum::<u64>()));
-        let smaller = groups.split_off(MAX_GROUPS.min(groups.len()));
-        groups.shared_sort_by_key(|(group, _)| *group);
-        for (group, waits) in groups {
-            let name =
-                if group.is_empty() { "no group".to_owned() } else { format!("group {}", cut(group, MAX_GROUP_NAME)) };
-            rows.push(make_row(name, &waits));
-        }
-
-        let mut others = none();
-        for (pooled, waits) in smaller.iter().flat_map(|(_, waits)| waits.iter().enumerate()) {
-            others[pooled].add_all(waits);
-        }
-        if !smaller.is_empty() {
-            rows.push(make_row(go::humanize::counted(smaller.len(), "other group"), &others));
-        }
+    if !smaller.is_empty() {
+        groups.push((go::humanize::counted(smaller.len(), "other group"), others));
     }
-    rows
+    groups
 }
 
 /// The lines below the table.

@@ -1,7 +1,7 @@
-//! The line charts above the bars of a comparison of Jobs: the allocated shares, the queue, and the waits.
+//! The line charts above the bars of a comparison of Jobs: the allocated shares, the queue, and the waits by group.
 
 use super::Variant;
-use super::over_time::pool_waits;
+use super::over_time::{pool_groups, pool_waits};
 use crate::duration::{self, HOUR, MILLISECOND, MINUTE, SECOND};
 use crate::layout::chart::amounts::Amounts;
 use crate::layout::chart::values::Unit;
@@ -85,7 +85,17 @@ fn list_plots(variants: &[Variant]) -> Vec<Plot> {
         amounts: Amounts::fit([longest].into_iter(), Unit::Count),
         lines: queues.iter().map(|queue| trace_curve(*queue, end, 1)).collect(),
     };
-    plots.extend([waiting, plot_waits(&Vec::from_iter(variants.iter().map(pool_waits)))]);
+    plots.push(waiting);
+
+    // All charts of waits have the same axis, so that the groups can be compared.
+    let all = Vec::from_iter(variants.iter().map(pool_waits));
+    let longest = all.iter().filter_map(|waits| waits.counts.keys().next_back()).max();
+    let longest = longest.map_or(0, |millis| millis.saturating_mul(MILLISECOND));
+    let top = WAITS[1..].iter().copied().find(|tick| *tick >= longest).unwrap_or(longest);
+    plots.push(plot_waits("jobs that started within this time".to_owned(), &all, top));
+    for (group, waits) in pool_groups(variants) {
+        plots.push(plot_waits(format!("{group}: started within this time"), &waits, top));
+    }
     plots
 }
 
@@ -114,10 +124,7 @@ fn list_times(end: u64) -> Vec<(f64, String)> {
 }
 
 /// The share of the jobs that have started within a time. Waits below a second lie on the left edge.
-fn plot_waits(all: &[Waits]) -> Plot {
-    let longest = all.iter().filter_map(|waits| waits.counts.keys().next_back()).max();
-    let longest = longest.map_or(0, |millis| millis.saturating_mul(MILLISECOND));
-    let top = WAITS[1..].iter().copied().find(|tick| *tick >= longest).unwrap_or(longest);
+fn plot_waits(title: String, all: &[Waits], top: u64) -> Plot {
     let scale = Amounts::between(SECOND, top);
 
     let mut lines = Vec::new();
@@ -140,7 +147,6 @@ fn plot_waits(all: &[Waits]) -> Plot {
     }
 
     let ticks = WAITS.iter().filter(|tick| **tick <= top).map(|tick| (scale.part(*tick), duration::short(*tick)));
-    let title = "jobs that started within this time".to_owned();
     Plot { title, ticks: ticks.collect(), amounts: Amounts::tight(100, Unit::Percent), lines }
 }
 
