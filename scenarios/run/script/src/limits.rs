@@ -40,7 +40,11 @@ pub const NAMES: [(&str, u64, &str); 7] = [
     ("array", 200_000, "the number of elements in an array, including nested elements"),
     ("map", 100_000, "the number of entries in a map, including nested entries"),
     ("output", 64 << 20, "the size of the transcript, in bytes"),
-    ("reconcile", 10_000_000, "the number of Rhai operations in one call of `reconcile` or of a scheduler plugin"),
+    (
+        "reconcile",
+        10_000_000,
+        "the number of Rhai operations in one call of `reconcile`, `admit` or a scheduler plugin",
+    ),
 ];
 
 impl Default for Limits {

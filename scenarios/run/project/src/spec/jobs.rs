@@ -14,7 +14,7 @@ use super::{fields, flag, known, text};
 use crate::clouds::DEFAULT_PRICE;
 
 pub const JOBS: &[Key] = &[
-    key("file", "\"jobs.csv\"", "a CSV file in the script's folder"),
+    key("file", "\"jobs.csv\"", "a CSV file in the script's folder, or the lines of such a file as a string"),
     key(
         "columns",
         "#{ arrival: \"submit_time\", \"nvidia.com/gpu\": \"gpus\" }",
@@ -40,6 +40,18 @@ pub const JOBS: &[Key] = &[
     ),
     key("preempt", "false", "whether a job may preempt the pods of jobs with a lower priority (default true)"),
     key("suspend", "true", "creates the Jobs suspended, for a controller that admits them"),
+    key(
+        "template",
+        "\"job.yaml\"",
+        "a [Job manifest](jobs.md#a-template-for-the-jobs) into which each row is filled: a file, YAML or a map. \
+         `$(group)` in it stands for the row's group",
+    ),
+    key(
+        "admit",
+        "|waiting, admitted, now| waiting",
+        "a closure that [returns the waiting jobs to start](jobs.md#admission). Without it, each job starts when it \
+         arrives",
+    ),
 ];
 
 const UNITS: [&str; 4] = ["cpu", "memory", "device_memory", "duration"];
@@ -53,9 +65,11 @@ pub struct JobsSpec {
     pub device_class: String,
     pub preempts: bool,
     pub is_suspended: bool,
+    /// The name of a file, YAML, or a manifest.
+    pub template: Option<Value>,
 }
 
-/// Reads the name of a file, or a map with the keys of [`JOBS`].
+/// Reads the name of a file, or a map with the keys of [`JOBS`] other than `admit`.
 pub fn read_jobs(value: &Value) -> Result<JobsSpec, Diagnostic> {
     let of_name = json!({"file": value});
     let wrong =
@@ -73,6 +87,7 @@ pub fn read_jobs(value: &Value) -> Result<JobsSpec, Diagnostic> {
         device_class: device_class.to_owned(),
         preempts: !map.contains_key("preempt") || flag(map, "preempt")?,
         is_suspended: flag(map, "suspend")?,
+        template: map.get("template").cloned(),
     })
 }
 

@@ -10,7 +10,9 @@
 //! * `values` – conversion of kinds, keys and requests.
 //! * `plugin` – pods and nodes for a scheduler plugin.
 //! * `webhook` – answers of an admission webhook.
+//! * `admission` – the waiting and the admitted jobs for a policy of `submit_jobs`.
 
+pub(super) mod admission;
 pub(super) mod inside;
 pub(super) mod plugin;
 mod run;
@@ -55,6 +57,8 @@ pub(crate) enum Role {
     Score,
     /// An admission webhook.
     Webhook,
+    /// The policy that admits the jobs of a file.
+    Admit,
 }
 
 impl Role {
@@ -64,6 +68,7 @@ impl Role {
             Role::Reconcile => &["key", "cache", "api"],
             Role::Filter | Role::Score => &["pod", "nodes"],
             Role::Webhook => &["request"],
+            Role::Admit => &["waiting", "admitted", "now"],
         }
     }
 }
@@ -251,6 +256,7 @@ impl Closures {
         inside::register(&mut engine, &slot, self.zero, self.program.names.vocabulary);
         plugin::register(&mut engine);
         webhook::register(&mut engine);
+        admission::register(&mut engine);
         let count = operations.clone();
         let limit = limits.reconcile;
         let interrupt = self.program.interrupt.clone();

@@ -60,7 +60,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 
 fn controller(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
-    let (map, mut functions) = described(call, &["reconcile"])?;
+    let (map, mut functions) = described(call, 1, &["reconcile"])?;
     let custom = borrow(call.host).session()?.custom_kinds();
     let (spec, replicas) = spec::controller(&name, &map, &custom).map_err(Problem::of)?;
     let Some(reconcile) = functions.remove(0) else {
@@ -78,7 +78,7 @@ fn controller(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn scheduler_plugin(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
-    let (map, functions) = described(call, &["filter", "score"])?;
+    let (map, functions) = described(call, 1, &["filter", "score"])?;
     let spec = spec::plugin(&name, &map).map_err(Problem::of)?;
     let roles: Vec<(Role, FnPtr)> = [Role::Filter, Role::Score]
         .into_iter()
@@ -103,13 +103,14 @@ fn scheduler_plugin(call: &Call<'_>) -> Fallible<Dynamic> {
     Ok(Dynamic::UNIT)
 }
 
-/// The map given as second argument, and the closures under the names in `functions`, taken out of it.
+/// The map given as the argument at `place`, and the closures under the names in `functions`, taken out of it.
 #[allow(clippy::type_complexity)]
 pub(super) fn described(
     call: &Call<'_>,
+    place: usize,
     functions: &[&str],
 ) -> Fallible<(serde_json::Map<String, Value>, Vec<Option<FnPtr>>)> {
-    let arg = call.arg(1)?;
+    let arg = call.arg(place)?;
     let Some(map) = arg.read_lock::<Map>() else { return Err(call.wrong("description", "a map", arg).into()) };
     let mut map = map.clone();
     let mut found = Vec::new();

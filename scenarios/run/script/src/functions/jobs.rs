@@ -1,17 +1,24 @@
 //! Batch jobs from a CSV file, and what a script can do while only the scheduler runs.
 
+use std::sync::Arc;
+
 use go::humanize::{counted_with_commas, with_commas};
 use inputs::samples::jobs::JobsSummary;
 use rhai::Dynamic;
+use serde_json::Value;
 use simulation::duration;
 use simulation::session::Nanos;
+use simulation::session::batch::admission::Policy;
 use simulation::session::batch::{JobFiles, Progress};
 use simulation::spec::jobs::read_jobs;
 use simulation::transcript::Kind;
 use wavetank_reports::duration::short;
 
+use super::controllers::{described, register};
 use super::effects::warn_if_dropped;
 use super::{Call, Function, Group, Receiver};
+use crate::closures::Role;
+use crate::closures::admission::ADMIT;
 use crate::convert::to_json;
 use crate::drive::pass_to;
 use crate::errors::{Fallible, Problem};
@@ -23,6 +30,8 @@ const SECOND: Nanos = 1_000_000_000;
 /// After the last arrival, `wait` gives up if no job has had a node for this long. It is longer than the longest
 /// back-off of a Job, and than the start of a new node.
 const PATIENCE: Nanos = 15 * 60 * SECOND;
+/// The number of jobs that `wait` explains when it gives up.
+const MAX_NAMED: usize = 3;
 
 /// The functions that need neither an API server nor kubelets, besides those for time and checks.
 const WITH_SCHEDULER_ALONE: [&str; 12] = [
@@ -53,7 +62,8 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         long the jobs have waited, and how much of the cluster they have used.\n\n\
         `jobs.wait()` runs the simulation until all jobs of the file have ended, and returns `true`, also if some have \
         failed. It returns `false` if, after the last arrival, no job has had a node for 15 minutes, as when a job \
-        fits on no node. `jobs.wait(timeout)` instead gives up after that time.",
+        fits on no node. `jobs.wait(timeout)` instead gives up after that time. Both then name the first rows that \
+        have not started, and the reason.",
     example: "let jobs = submit_jobs(\"jobs.csv\");\n\
         expect(jobs.wait(), \"all jobs end\");\n\
         print(account().jobs.wait.p95);",
@@ -63,11 +73,22 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
 }];
 
 fn submit_jobs(call: &Call<'_>) -> Fallible<Dynamic> {
-    let spec = read_jobs(&to_json(call.arg(0)?).map_err(Problem::new)?).map_err(Problem::of)?;
-    let file = one_line(&spec.file);
+    let (description, closure) = if call.arg(0)?.is_map() {
+        let (map, mut closures) = described(call, 0, &[ADMIT])?;
+        (Value::Object(map), closures.remove(0))
+    } else {
+        (to_json(call.arg(0)?).map_err(Problem::new)?, None)
+    };
+    let spec = read_jobs(&description).map_err(Problem::of)?;
+
     let mut host = borrow(call.host);
-    let (number, summary) = JobFiles::of(host.session()?).submit(spec).map_err(Problem::of)?;
-    host.say(Kind::Fault, &describe_file(&file, &summary))?;
+    let mut policy: Option<Arc<dyn Policy>> = None;
+    if let Some(closure) = closure {
+        register(&mut host, call, vec![(Role::Admit, closure)], ADMIT)?;
+        policy = Some(Arc::new(host.closures.clone().expect("a closure has just been registered")));
+    }
+    let (number, file, summary) = JobFiles::of(host.session()?).submit(spec, policy).map_err(Problem::of)?;
+    host.say(Kind::Fault, &describe_file(&one_line(&file), &summary))?;
     Ok(Dynamic::from(JobsHandle(number)))
 }
 
@@ -119,14 +140,23 @@ pub(super) fn wait_for_jobs(call: &Call<'_>, handle: JobsHandle) -> Fallible<Dyn
     };
     borrow(call.host).say(Kind::Wait, &format!("… {outcome} (waited {waited})"))?;
     if left > 0 {
+        name_stuck_jobs(call, handle)?;
         // A snapshot then differs from that of a run in which all jobs end.
         borrow(call.host).add_to_outline(Item::Action(outcome.clone()));
     }
     if left > 0 && timeout.is_none() {
         let problem = Problem::new(format!("{outcome}, and no job has had a node for {}", short(PATIENCE)));
-        warn_if_dropped(call, problem.hint("compare their requests with the nodes, or give `wait` a timeout"));
+        warn_if_dropped(call, problem.hint("the transcript names the first rows; if that is intended, add a timeout"));
     }
     Ok((left == 0).into())
+}
+
+fn name_stuck_jobs(call: &Call<'_>, handle: JobsHandle) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    for job in JobFiles::of(host.session()?).list_stuck_jobs(handle.0, MAX_NAMED) {
+        host.say(Kind::Wait, &format!("  {} ({}): {}", job.place, job.key.name, one_line(&job.reason)))?;
+    }
+    Ok(())
 }
 
 /// Spares the user a long run that could only end at the limit.

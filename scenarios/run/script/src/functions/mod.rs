@@ -63,7 +63,7 @@ use rhai::{Dynamic, Engine, NativeCallContext};
 
 use crate::call::{Call, wrong_count};
 pub use crate::call::{Function, Group, Receiver};
-use crate::closures::{inside, plugin};
+use crate::closures::{admission, inside, plugin};
 use crate::errors::{Fallible, Problem};
 use crate::host::{Shared, borrow, standstill};
 use crate::names::Vocabulary;
@@ -73,7 +73,7 @@ use crate::values::{self, Cluster, Handle, printed_by_rhai};
 pub(super) static VOCABULARY: LazyLock<Vocabulary> = LazyLock::new(|| Vocabulary {
     host: all().map(|function| (function.name, function.signatures)).collect(),
     inside: inside::alone().collect(),
-    is_method: |name| inside::is_method(name) || plugin::is_method(name),
+    is_method: |name| inside::is_method(name) || plugin::is_method(name) || admission::METHODS.contains(&name),
 });
 
 /// Every function, in the order of the reference.

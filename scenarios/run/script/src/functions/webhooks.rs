@@ -86,7 +86,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 
 fn webhook(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
-    let (map, mut functions) = described(call, &["admit"])?;
+    let (map, mut functions) = described(call, 1, &["admit"])?;
     let described = spec::webhook(&name, &map).map_err(Problem::of)?;
     let Some(admit) = functions.remove(0) else {
         return Err(Problem::new(format!("the webhook `{name}` has no `admit`"))

@@ -18,6 +18,8 @@ pub(crate) const FILE_LABEL: &str = "wavetank.dev/jobs";
 pub(crate) const GROUP: &str = "wavetank.dev/group";
 /// The annotation with the time at which a Job was due, which may be before its creation. [ns since the script's start]
 pub(crate) const ARRIVAL: &str = "wavetank.dev/arrival";
+/// The annotation with the line of a Job's row in its file.
+pub(crate) const LINE: &str = "wavetank.dev/line";
 
 /// Further groups are counted together, so that a column of ids does not fill the memory.
 const MAX_GROUPS: usize = 1_000;
@@ -26,6 +28,7 @@ const FURTHER_GROUPS: &str = "(further groups)";
 /// What the measures need of a Job that has not ended.
 #[derive(Clone, Debug)]
 pub(crate) struct JobFacts {
+    /// The default for a job that a policy holds back, which has no object yet.
     pub uid: Uid,
     pub arrival: Option<Nanos>,
     /// The number of pods that run at the same time.
@@ -34,6 +37,7 @@ pub(crate) struct JobFacts {
     pub group: Name,
     /// The value of [`FILE_LABEL`].
     pub file: Option<Name>,
+    pub line: Option<usize>,
     pub is_suspended: bool,
 }
 
@@ -43,6 +47,7 @@ pub(super) struct OpenJob {
     /// `None` once its wait is counted, and for a Job from before the script.
     waiting: Option<(Nanos, JobSize)>,
     is_counted: bool,
+    was_held: bool,
     /// Its pods that have a node, or have succeeded.
     placed: i64,
     /// The places of the resources that it waits for while it is suspended.
@@ -61,6 +66,10 @@ pub(super) struct JobBook {
     /// The pods of Jobs that have a node and have not ended, and the last change of this number.
     running: i64,
     running_changed: Nanos,
+    /// The pods that the open Jobs of files ask for, unless they are suspended or held.
+    pub pods_of_files: u64,
+    /// The Jobs that a policy has admitted, and of whose end it does not know yet.
+    pub ended: Vec<Key>,
 }
 
 impl JobFacts {
@@ -75,8 +84,17 @@ impl JobFacts {
             spec: job.compiled.template.admitted.clone(),
             group: job.meta.annotation(GROUP).map_or_else(|| job.meta.namespace.clone(), Name::from),
             file: job.meta.labels.get(FILE_LABEL).cloned(),
+            line: job.meta.annotation(LINE).and_then(|text| text.parse().ok()),
             is_suspended: spec.is_some_and(|spec| spec.suspend == Some(true)),
         }
+    }
+
+    pub(super) fn is_held(&self) -> bool {
+        self.uid == Uid::default() && self.file.is_some()
+    }
+
+    fn count_pods_of_file(&self) -> u64 {
+        if self.file.is_some() && !self.is_suspended { self.pods.into() } else { 0 }
     }
 
     /// `devices` is the first class that a pod's claims ask for, with the number of devices.
@@ -108,8 +126,21 @@ impl JobBook {
             *self.open_by_file.entry(file.clone()).or_default() += 1;
         }
 
-        let earlier = self.open.insert(key, OpenJob { facts, waiting, is_counted, placed: 0, needs: Vec::new() });
-        assert!(earlier.is_none(), "a Job is added once");
+        self.pods_of_files += facts.count_pods_of_file();
+        let job = OpenJob { was_held: facts.is_held(), facts, waiting, is_counted, placed: 0, needs: Vec::new() };
+        assert!(self.open.insert(key, job).is_none(), "a Job is added once");
+    }
+
+    /// Takes a later version of an open Job.
+    pub fn change_job(&mut self, key: &Key, new: &JobFacts) {
+        let facts = &mut self.open[key].facts;
+        self.pods_of_files -= facts.count_pods_of_file();
+        if facts.is_held() {
+            facts.uid = new.uid;
+        }
+        facts.pods = new.pods;
+        facts.is_suspended = new.is_suspended;
+        self.pods_of_files += facts.count_pods_of_file();
     }
 
     /// Follows a pod of a Job that gets a node, or with the sign -1 ends or leaves its node.
@@ -140,6 +171,10 @@ impl JobBook {
         if let Some(count) = job.facts.file.as_ref().and_then(|file| self.open_by_file.get_mut(file)) {
             *count -= 1;
         }
+        self.pods_of_files -= job.facts.count_pods_of_file();
+        if job.was_held {
+            self.ended.push(key.clone());
+        }
         if job.is_counted {
             // An indexed Job, or one without `completions`, may succeed before all its pods have had a node.
             self.sums.not_started += u64::from(job.waiting.is_some() && !has_succeeded);
@@ -148,6 +183,13 @@ impl JobBook {
             self.end_wait(at, job.waiting.take(), &job.facts.group, has_succeeded);
         }
         Some(job)
+    }
+
+    /// While no Job has a pod on a node, those that have started once are stuck too.
+    pub fn list_stuck(&self, file: &Name) -> Vec<(&Key, &JobFacts)> {
+        let of_file = self.open.iter().filter(|(_, job)| job.facts.file.as_ref() == Some(file));
+        let stuck = of_file.filter(|(_, job)| job.waiting.is_some() || self.running == 0);
+        stuck.map(|(key, job)| (key, &job.facts)).collect()
     }
 
     pub fn count_open(&self, file: &str) -> u64 {

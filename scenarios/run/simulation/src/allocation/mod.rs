@@ -20,7 +20,7 @@ use wavetank_reports::account::allocation::Allocation;
 pub(crate) use self::devices::DEVICE_KINDS;
 use self::devices::{DeviceBook, Wishes};
 use self::jobs::JobBook;
-pub(crate) use self::jobs::{ARRIVAL, FILE_LABEL, GROUP, JobFacts};
+pub(crate) use self::jobs::{ARRIVAL, FILE_LABEL, GROUP, JobFacts, LINE};
 use self::nodes::{Nodes, visit_amounts};
 use self::resources::Ledger;
 use crate::duration::Nanos;
@@ -79,7 +79,8 @@ impl Meter {
 
     /// The objects that it follows, besides pods and nodes.
     pub fn list_objects(&self) -> Vec<(Kind, Key)> {
-        let jobs = self.jobs.open.keys().map(|key| (Kind::Job, key.clone()));
+        let jobs = self.jobs.open.iter().filter(|(_, job)| !job.facts.is_held());
+        let jobs = jobs.map(|(key, _)| (Kind::Job, key.clone()));
         jobs.chain(self.devices.iter().flat_map(|book| book.list_objects())).collect()
     }
 
@@ -157,12 +158,11 @@ impl Meter {
             needs.extend(wishes.iter().map(|(class, _)| self.ledger.find_place(class)));
         }
 
-        match self.jobs.open.get_mut(key) {
-            Some(job) => job.facts.pods = facts.pods,
-            None => {
-                let size = is_new.then(|| facts.measure_size(wishes.into_iter().next()));
-                self.jobs.add_job(at, key.clone(), facts, size);
-            }
+        if self.jobs.open.contains_key(key) {
+            self.jobs.change_job(key, &facts);
+        } else {
+            let size = is_new.then(|| facts.measure_size(wishes.into_iter().next()));
+            self.jobs.add_job(at, key.clone(), facts, size);
         }
         for place in &needs {
             self.ledger.add_waiting(at, *place, 1);
@@ -182,6 +182,22 @@ impl Meter {
     /// The number of Jobs with this value of [`FILE_LABEL`] that have not ended.
     pub fn count_open_jobs(&self, file: &str) -> u64 {
         self.jobs.count_open(file)
+    }
+
+    /// The Jobs with this value of [`FILE_LABEL`] that wait for nodes.
+    pub fn list_stuck_jobs(&self, file: &Name) -> Vec<(&Key, &JobFacts)> {
+        self.jobs.list_stuck(file)
+    }
+
+    /// The pods of all files' Jobs that have not ended, and are neither suspended nor held.
+    pub fn count_pods_of_files(&self) -> u64 {
+        self.jobs.pods_of_files
+    }
+
+    /// The Jobs that were once held, and have ended since the caller has last emptied the list.
+    #[inline]
+    pub fn ended_jobs(&mut self) -> &mut Vec<Key> {
+        &mut self.jobs.ended
     }
 
     /// Since when no Job has had a pod on a node; `None` if one has.

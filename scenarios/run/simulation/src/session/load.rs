@@ -283,7 +283,7 @@ impl Session {
     pub(super) fn write(&mut self, writer: Writer) {
         let load = match writer {
             Writer::Load(load) => load,
-            Writer::Jobs(file) => return super::batch::send_request(self, file),
+            Writer::Jobs(file) => return super::batch::step_file(self, file),
         };
         let number = self.next_request;
         let now = self.world.now();

@@ -496,7 +496,7 @@ impl Session {
         if let Some(load) = self.writes.remove(&number) {
             return self.load_hears(load, &mail.delivery);
         }
-        if self.batch.handle_delivery(&mail.delivery, self.now()) || self.answer_caller(number, &mail) {
+        if batch::handle_delivery(self, &mail.delivery) || self.answer_caller(number, &mail) {
             return;
         }
         if let Some(process) = self.requests.get(&number).copied() {

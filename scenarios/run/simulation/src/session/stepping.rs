@@ -123,7 +123,7 @@ impl Session {
         {
             self.keep_trace();
             self.step_cluster(next);
-            if self.world.has_output() {
+            if self.world.has_output() || !self.observer.meter.ended_jobs().is_empty() {
                 self.take_from_cluster();
                 break;
             }
@@ -146,6 +146,7 @@ impl Session {
     }
 
     fn take_from_cluster(&mut self) {
+        super::batch::take_ended_jobs(self);
         while let Some(mail) = self.world.receive() {
             self.deliver(mail);
         }

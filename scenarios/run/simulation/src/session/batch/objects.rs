@@ -1,20 +1,23 @@
 //! The Kubernetes objects for the rows of a file of jobs. The whole simulation and the scheduler alone both use them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use inputs::samples::jobs::{DeviceRequest, JobRow};
 use k8s_openapi::api::core::v1 as api;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use serde_json::{Value, json};
 use wavetank_engine::apiserver::validation::names;
+use wavetank_engine::objects::decode::{Decoded, decode};
 use wavetank_engine::objects::quantity::{self, Format};
-use wavetank_engine::objects::{Key, Labels, Name};
+use wavetank_engine::objects::{Key, Kind, Labels, Name, PodSpec, Uid};
 
-use crate::allocation::{ARRIVAL, FILE_LABEL, GROUP};
+use super::template::Template;
+use crate::allocation::{ARRIVAL, FILE_LABEL, GROUP, JobFacts, LINE};
 use crate::duration::Nanos;
 use crate::spec::jobs::JobsSpec;
 
-pub(super) const NAMESPACE: &str = "default";
+const NAMESPACE: &str = "default";
 /// A preempted pod ends soon, whether or not its program handles the signal. [s]
 pub(super) const GRACE_PERIOD: i64 = 2;
 /// What a pod calls its claim.
@@ -26,6 +29,7 @@ pub(in crate::session) struct Maker {
     /// The beginning of their names, such as `jobs`.
     pub name: Name,
     pub spec: JobsSpec,
+    pub(super) template: Option<Template>,
 }
 
 fn write_bytes(bytes: u64) -> String {
@@ -33,15 +37,16 @@ fn write_bytes(bytes: u64) -> String {
 }
 
 impl Maker {
-    /// The name has the line of the row, so that the user finds it in the file.
+    /// Names decide ties between nodes, so they must not depend on titles or empty rows, as the line does.
     pub fn name_job(&self, row: &JobRow) -> Key {
-        Key::new(NAMESPACE, &format!("{}-{}", self.name, row.line))
+        let namespace = self.template.as_ref().and_then(|template| template.find_namespace(&row.group));
+        Key::new(namespace.as_deref().unwrap_or(NAMESPACE), &format!("{}-{}", self.name, row.number))
     }
 
-    pub fn name_template(&self, request: DeviceRequest) -> Key {
+    pub fn name_claim_template(&self, request: DeviceRequest) -> String {
         let part =
             request.memory.map_or_else(String::new, |bytes| format!("-of-{}", write_bytes(bytes).to_lowercase()));
-        Key::new(NAMESPACE, &format!("{}-devices-{}{part}", self.name, request.count))
+        format!("{}-devices-{}{part}", self.name, request.count)
     }
 
     fn name_class(&self, priority: i32) -> String {
@@ -72,17 +77,17 @@ impl Maker {
         json!({"devices": {"requests": [{"name": CLAIM, "exactly": exactly}]}})
     }
 
-    pub fn make_template(&self, request: DeviceRequest) -> Value {
+    pub fn make_claim_template(&self, request: DeviceRequest) -> Value {
         json!({
             "apiVersion": "resource.k8s.io/v1",
             "kind": "ResourceClaimTemplate",
-            "metadata": {"name": &*self.name_template(request).name},
+            "metadata": {"name": self.name_claim_template(request)},
             "spec": {"spec": self.make_claim_spec(request)},
         })
     }
 
     /// Those of the Job and of its pods. A group that no label can hold is only in the Job's annotation.
-    pub fn make_labels(&self, row: &JobRow) -> Labels {
+    fn make_labels(&self, row: &JobRow) -> Labels {
         let mut labels = Labels::new();
         labels.insert(FILE_LABEL.into(), self.name.clone());
         if !row.group.is_empty() && names::label_value(&row.group).is_empty() {
@@ -91,10 +96,34 @@ impl Maker {
         labels
     }
 
-    /// The spec with the fields that admission would fill in from the PriorityClass.
-    pub fn make_admitted_spec(&self, row: &JobRow) -> api::PodSpec {
+    /// The labels of a job's pods, and their spec with the fields that admission would fill in from the PriorityClass.
+    pub fn make_admitted_pod(&self, row: &JobRow) -> (Labels, Arc<PodSpec>) {
+        let (labels, spec) = match self.template {
+            None => (self.make_labels(row), self.make_pod_spec(row)),
+            Some(_) => self.decode_pod(row).expect("the template was validated for each group"),
+        };
         let preemption_policy = Some(self.name_policy().to_owned());
-        api::PodSpec { priority: Some(row.priority), preemption_policy, ..self.make_pod_spec(row) }
+        (labels, PodSpec::new(api::PodSpec { priority: Some(row.priority), preemption_policy, ..spec }))
+    }
+
+    fn decode_pod(&self, row: &JobRow) -> Option<(Labels, api::PodSpec)> {
+        let Decoded::Job(job) = decode(Kind::Job, &self.make_job(row, 0)).ok()?.object else { return None };
+        let pod = job.spec?.template;
+        Some((objects::labels::from_api(pod.metadata?.labels.as_ref()), pod.spec?))
+    }
+
+    /// What the measures need of a job that has no object in the cluster. Without a `uid` it is held.
+    pub fn describe_job(&self, row: &JobRow, spec: Arc<PodSpec>, uid: Option<Uid>) -> JobFacts {
+        JobFacts {
+            uid: uid.unwrap_or(Uid(0)),
+            arrival: None,
+            pods: row.pods,
+            spec,
+            group: row.group.as_str().into(),
+            file: Some(self.name.clone()),
+            line: Some(row.line),
+            is_suspended: uid.is_none(),
+        }
     }
 
     fn make_pod_spec(&self, row: &JobRow) -> api::PodSpec {
@@ -119,7 +148,7 @@ impl Maker {
         let to_entry = |request| api::PodResourceClaim {
             name: CLAIM.to_owned(),
             resource_claim_name: None,
-            resource_claim_template_name: Some(self.name_template(request).name.to_string()),
+            resource_claim_template_name: Some(self.name_claim_template(request)),
         };
         api::PodSpec {
             containers: vec![container],
@@ -134,8 +163,8 @@ impl Maker {
     /// A pod that is preempted or loses its node is replaced however often that happens. A finished Job is deleted.
     pub fn make_job(&self, row: &JobRow, arrival: Nanos) -> Value {
         let labels = Value::from_iter(self.make_labels(row).iter().map(|(key, value)| (&**key, &**value)));
-        let annotations = json!({GROUP: row.group, ARRIVAL: arrival.to_string()});
-        json!({
+        let annotations = json!({GROUP: row.group, ARRIVAL: arrival.to_string(), LINE: row.line.to_string()});
+        let own = json!({
             "apiVersion": "batch/v1",
             "kind": "Job",
             "metadata": {"name": &*self.name_job(row).name, "labels": labels, "annotations": annotations},
@@ -148,6 +177,10 @@ impl Maker {
                 "ttlSecondsAfterFinished": 0,
                 "template": {"metadata": {"labels": labels}, "spec": self.make_pod_spec(row)},
             },
-        })
+        });
+        let Some(template) = &self.template else { return own };
+        let mut job = template.fill(&row.group, own);
+        job["metadata"]["namespace"] = json!(&*self.name_job(row).namespace);
+        job
     }
 }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use inputs::samples::jobs::{JobRow, JobsSummary};
-use k8s_openapi::api::resource::v1::ResourceClaim;
+use inputs::samples::jobs::JobRow;
+use k8s_openapi::api::resource::v1::{ResourceClaim, ResourceClaimSpec};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::{
     Key, Labels, Object, ObjectMeta, OwnerReference, Phase, Pod, PodSpec, PodStatus, Resource, Uid,
@@ -11,7 +11,7 @@ use wavetank_engine::objects::{
 
 use super::super::objects::Maker;
 use super::{Due, SchedulerAlone};
-use crate::allocation::{JobFacts, Meter};
+use crate::allocation::Meter;
 
 /// The Job controller's back-off after the first failed pod, which doubles up to the second value. Kubernetes:
 /// DefaultJobPodFailureBackOff, MaxJobPodFailureBackOff.
@@ -40,29 +40,15 @@ fn find_job(pod: &ObjectMeta) -> Key {
 }
 
 impl SchedulerAlone {
-    pub fn add_templates(&mut self, maker: &Maker, summary: &JobsSummary, meter: &mut Meter) {
-        for request in &summary.device_requests {
-            let key = maker.name_template(*request);
-            let spec = serde_json::from_value(maker.make_claim_spec(*request)).expect("the spec of a claim is valid");
-            meter.set_claim_template(&key, &spec);
-            self.templates.insert(key, spec);
-        }
+    pub fn add_claim_template(&mut self, key: Key, spec: ResourceClaimSpec) {
+        self.templates.insert(key, spec);
     }
 
     pub fn add_job(&mut self, maker: &Maker, row: &JobRow, meter: &mut Meter) {
         let key = maker.name_job(row);
-        let spec = PodSpec::new(maker.make_admitted_spec(row));
+        let (labels, spec) = maker.make_admitted_pod(row);
         let uid = Uid(self.take_version().into());
-        let facts = JobFacts {
-            uid,
-            arrival: None,
-            pods: row.pods,
-            spec: spec.clone(),
-            group: row.group.as_str().into(),
-            file: Some(maker.name.clone()),
-            is_suspended: false,
-        };
-        meter.set_job(self.now(), &key, facts, true);
+        meter.set_job(self.now(), &key, maker.describe_job(row, spec.clone(), Some(uid)), true);
 
         let owner = OwnerReference {
             api_version: "batch/v1".into(),
@@ -74,7 +60,7 @@ impl SchedulerAlone {
         };
         let job = RunningJob {
             spec,
-            labels: Arc::new(maker.make_labels(row)),
+            labels: Arc::new(labels),
             owners: Arc::new([owner]),
             duration: Duration::from_nanos(row.duration),
             left: row.pods,
