@@ -1,5 +1,8 @@
 //! Jobs from a CSV file, the measures over time, and the scheduler alone.
 
+mod policies;
+mod submission;
+
 use std::fmt::Write;
 
 use serde_json::Value;
@@ -121,6 +124,7 @@ fn a_comparison_shows_the_whole_run() {
     assert!(sweep.contains("jobs_not_started") && !sweep.contains("job_wait"), "{sweep}");
     let figure = folder.read("out/comparison.svg");
     assert!(figure.contains("jobs that wait") && figure.contains("CPU allocated"));
+    assert!(figure.contains("group b: started within this time"));
     insta::assert_snapshot!([folder.read("out/comparison.txt"), folder.read("out/comparison.csv")].concat());
 }
 

@@ -98,7 +98,7 @@ fn read_choice(answer: Dynamic) -> Result<Vec<Arc<QueuedJob>>, Problem> {
     let refuse = |what: String| {
         Problem::new(format!("`admit` {what}")).hint("return an array of jobs from `waiting`, or [] to start none")
     };
-    let kind = answer.type_name();
+    let kind = if answer.is::<Job>() { "a single job" } else { answer.type_name() };
     let items = match answer.flatten().try_cast_result::<Jobs>() {
         Ok(list) => Some(list.into_iter().map(Dynamic::from).collect()),
         Err(other) => other.try_cast::<Array>(),
@@ -136,9 +136,9 @@ impl Policy for Closures {
         let answer = self.call(Role::Admit, ADMIT, &mut this, Run::default(), args).1?;
 
         let misfit = |problem| self.misfit(Role::Admit, ADMIT, problem);
-        *memory = to_json(&this).map_err(|why| {
-            let problem = Problem::new(format!("`this` does not hold plain data: {why}"));
-            misfit(problem.hint("store only strings, numbers, arrays and maps in `this`"))
+        *memory = to_json(&this).map_err(|_| {
+            let problem = Problem::new("`this` does not hold plain data");
+            misfit(problem.hint("store only strings, numbers, arrays and maps in `this`, such as the name of a job"))
         })?;
         read_choice(answer).map_err(misfit)
     }

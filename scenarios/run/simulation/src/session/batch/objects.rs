@@ -164,7 +164,7 @@ impl Maker {
     pub fn make_job(&self, row: &JobRow, arrival: Nanos) -> Value {
         let labels = Value::from_iter(self.make_labels(row).iter().map(|(key, value)| (&**key, &**value)));
         let annotations = json!({GROUP: row.group, ARRIVAL: arrival.to_string(), LINE: row.line.to_string()});
-        let own = json!({
+        let mut own = json!({
             "apiVersion": "batch/v1",
             "kind": "Job",
             "metadata": {"name": &*self.name_job(row).name, "labels": labels, "annotations": annotations},
@@ -179,8 +179,7 @@ impl Maker {
             },
         });
         let Some(template) = &self.template else { return own };
-        let mut job = template.fill(&row.group, own);
-        job["metadata"]["namespace"] = json!(&*self.name_job(row).namespace);
-        job
+        own["metadata"]["namespace"] = json!(NAMESPACE);
+        template.fill(&row.group, own)
     }
 }

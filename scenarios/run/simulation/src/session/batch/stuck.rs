@@ -33,7 +33,7 @@ impl JobFiles<'_> {
             } else if is_suspended && self.session.world.object(Kind::Job, &key).is_some() {
                 "the Job is suspended".to_owned()
             } else {
-                self.find_reason(&key).unwrap_or_else(|| "the scheduler has not refused any pod of it".to_owned())
+                self.find_reason(&key).unwrap_or_else(|| "the scheduler has not tried a pod of it".to_owned())
             };
             stuck.push(StuckJob { place: Place::line_in_words(&maker.spec.file, line), key, reason });
         }

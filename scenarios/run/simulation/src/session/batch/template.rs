@@ -63,6 +63,10 @@ impl Template {
         if let Some(metadata) = job["metadata"].as_object_mut() {
             metadata.retain(|key, _| key != "name" && key != "generateName");
         }
+        // Many manifests spell this default out. It must not override the key `suspend`.
+        if let Some(spec) = job["spec"].as_object_mut() {
+            spec.retain(|key, value| key != "suspend" || *value != false);
+        }
         check_fields(&job, "", only_scheduler)?;
         Ok(Template(job))
     }
