@@ -2,6 +2,7 @@
 
 mod policies;
 mod submission;
+mod tables;
 
 use std::fmt::Write;
 
@@ -135,7 +136,7 @@ fn errors_name_the_line_and_what_decides() {
     for file in [
         "",
         "submit,duration\n0,1\n",
-        "arrival,duration\n5,1\n\n4,1\n",
+        "arrival,duration\n23:50,1\n\n00:10,1\n",
         "arrival,duration,cpu\n0,1,1\n1,1\n",
         "arrival,duration\n0,1:30\n",
         "arrival,duration\n0,\n",
@@ -146,7 +147,7 @@ fn errors_name_the_line_and_what_decides() {
         "arrival,duration,pods\n0,1,0\n",
         "arrival,duration,nvidia.com/gpu\n0,1,0.5\n",
         "arrival;duration\n0;1.500\n",
-        "arrival,duration\n1/2/2026 10:00,1\n",
+        "arrival,duration\n1/2/2026 10:00,1\n1/3/2026 10:00,1\n",
         "arrival,duration,group\n0,1,\"a\n1,1,b\n",
     ] {
         folder.write("jobs.csv", file);

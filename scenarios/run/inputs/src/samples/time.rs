@@ -7,9 +7,11 @@ use objects::calendar::parse_rfc3339_nanos;
 use super::{Cause, Failure, heading, is_among};
 use crate::duration;
 
-const SECOND: i64 = 1_000_000_000;
+pub(super) const SECOND: i64 = 1_000_000_000;
 /// From this number on, seconds are Unix time: the year 1973. No table of durations is that long.
 const FIRST_UNIX: i64 = 100_000_000;
+/// From this number on, a Unix time is not in seconds.
+pub(super) const FIRST_MILLISECONDS: i64 = 100_000_000_000;
 const DAY: i64 = 86_400 * SECOND;
 /// A spreadsheet's number for 1970-01-01. [days]
 const SPREADSHEET_1970: f64 = 25_569.0;
@@ -124,7 +126,7 @@ pub(super) fn length_of(name: &str) -> Option<i64> {
 }
 
 /// The unit is in brackets, or else the last that is named before an "of", as in `minute of the day`. [ns]
-fn length_in(heading: &str) -> Option<i64> {
+pub(super) fn length_in(heading: &str) -> Option<i64> {
     let last = |text: &str| {
         let words = text.split(|c: char| !c.is_alphabetic()).take_while(|word| !is_among(word, "of since"));
         // `US` is a part of a time zone.
@@ -139,8 +141,10 @@ pub(super) struct Doubts {
     /// The line and the text of the first time.
     first: Option<(usize, String)>,
     rows: usize,
-    /// Rows with a plain number that is no Unix time.
+    /// Rows with a plain number.
     plain: usize,
+    /// Whether a plain number is no Unix time.
+    counts_from_zero: bool,
     /// Rows like `46023.5`.
     days: usize,
     /// Rows like `0.416667`, which is 10:00 in a spreadsheet.
@@ -157,7 +161,8 @@ impl Doubts {
         self.rows += 1;
 
         let Some(number) = plain_number(text) else { return };
-        self.plain += usize::from(number < FIRST_UNIX as f64);
+        self.plain += 1;
+        self.counts_from_zero |= number < FIRST_UNIX as f64;
         self.days += usize::from(SPREADSHEET_DATES.contains(&number));
         self.fractions += usize::from(number < 1.0);
         self.is_precise |= text.trim_end_matches('0').len() > "0.001".len();
@@ -168,21 +173,28 @@ impl Doubts {
     pub(super) fn check(self, heading: &str) -> Result<(), Failure> {
         let Some((line, text)) = self.first else { return Ok(()) };
         let length = length_in(heading);
-        let is_remark = |inside: &str| is_among(inside, "elapsed relative offset utc");
-        let has_other_unit = is_among(heading, "month months year years")
-            || heading.eq_ignore_ascii_case("time of day")
-            || heading::brackets(heading).any(|(_, inside)| !is_remark(inside));
         let are_fractions = self.fractions == self.rows && self.is_precise;
 
         let cause = match length {
             None | Some(DAY) if self.days == self.rows => Cause::SpreadsheetDate(text),
             None if are_fractions => Cause::SpreadsheetDate(text),
             None if self.compact_dates == self.rows => Cause::CompactDate(text),
-            None if self.plain == self.rows && has_other_unit => Cause::TimeUnit(heading.to_owned()),
+            None if self.plain == self.rows && self.counts_from_zero && has_unknown_unit(heading) => {
+                Cause::TimeUnit(heading.to_owned())
+            }
             _ => return Ok(()),
         };
         Err((Some(line), cause))
     }
+}
+
+/// Whether a heading such as `time (ticks)` seems to have a unit, but none of a known length.
+pub(super) fn has_unknown_unit(heading: &str) -> bool {
+    let is_remark = |inside: &str| is_among(inside, "elapsed relative offset utc");
+    let has_unit = is_among(heading, "month months year years")
+        || heading.eq_ignore_ascii_case("time of day")
+        || heading::brackets(heading).any(|(_, inside)| !is_remark(inside));
+    has_unit && length_in(heading).is_none()
 }
 
 fn is_compact_date(text: &str) -> bool {
@@ -190,7 +202,7 @@ fn is_compact_date(text: &str) -> bool {
     has_form && ("01"..="12").contains(&&text[4..6]) && ("01"..="31").contains(&&text[6..8])
 }
 
-fn plain_number(text: &str) -> Option<f64> {
+pub(super) fn plain_number(text: &str) -> Option<f64> {
     text.replace(',', ".").parse().ok().filter(|number| (0.0..1e19).contains(number))
 }
 
@@ -214,8 +226,8 @@ fn number(text: &str, unit: Option<i64>) -> Option<Moment> {
         (number as i64, number.fract())
     };
     let unit = unit.unwrap_or(match whole {
-        ..100_000_000_000 => SECOND,
-        100_000_000_000..100_000_000_000_000 => SECOND / 1_000,
+        ..FIRST_MILLISECONDS => SECOND,
+        FIRST_MILLISECONDS..100_000_000_000_000 => SECOND / 1_000,
         100_000_000_000_000..100_000_000_000_000_000 => SECOND / 1_000_000,
         _ => 1,
     });

@@ -29,10 +29,16 @@ pub const JOBS: &[Key] = &[
     key(
         "time_unit",
         "\"min\"",
-        "the unit of arrivals that are plain numbers (default: seconds), and of durations whose heading has no unit. \
-         Use `\"spreadsheet\"` for arrivals that are the date numbers of a spreadsheet",
+        "the unit of arrivals that are plain numbers (default: seconds), and of durations, starts and ends whose \
+         heading has no unit. Use `\"spreadsheet\"` for the date numbers of a spreadsheet",
     ),
     key("decimal", "\",\"", "the decimal separator. You need this key only if the numbers in the file are ambiguous"),
+    key(
+        "day_first",
+        "true",
+        "whether a date such as `3/4/2026` has the day or the month first. You need this key only if both orders fit \
+         all dates of the file",
+    ),
     key(
         "device_class",
         "\"mig.nvidia.com\"",
@@ -113,7 +119,8 @@ fn read_choice(map: &Map<String, Value>) -> Result<JobsChoice, Diagnostic> {
         let keys = UNITS.join(", ");
         return Err(format!("`units` has no key `{other}`; the keys are {keys}, and arrivals have `time_unit`").into());
     }
-    Ok(JobsChoice { columns, units, time_unit, decimal })
+    let day_first = if map.contains_key("day_first") { Some(flag(map, "day_first")?) } else { None };
+    Ok(JobsChoice { columns, units, time_unit, decimal, day_first })
 }
 
 fn read_texts(map: &Map<String, Value>, key: &str, example: &str) -> Result<BTreeMap<String, String>, Diagnostic> {

@@ -1,9 +1,9 @@
-//! Reads one cell of a table of jobs: a count, an amount with its unit, a duration or an arrival.
+//! Reads one cell of a table of jobs: a count, an amount with its unit, or a duration.
 
 use csv::StringRecord;
 
 use super::super::heading::{self, Unit};
-use super::super::time::{self, Moment, TimeUnit};
+use super::super::time::{self, TimeUnit};
 use super::super::value::{self, Number};
 use super::super::{Cause, Measure};
 use super::JobsError;
@@ -41,6 +41,8 @@ pub(super) struct UnitColumn {
     /// The column's key in `units`.
     key: &'static str,
     unit: Unit,
+    /// Whether neither the script nor the heading names the unit.
+    has_default_unit: bool,
 }
 
 impl Column {
@@ -57,7 +59,7 @@ impl Column {
         }
     }
 
-    fn blame(&self, cause: Cause) -> JobsError {
+    pub fn blame(&self, cause: Cause) -> JobsError {
         JobsError::Cell(self.heading.clone(), cause)
     }
 
@@ -105,21 +107,15 @@ impl Column {
         Ok(self.read_count(row, 0, most)?.map(i64::unsigned_abs))
     }
 
-    /// `unit` is that of a plain number, if it is known.
-    pub fn read_moment(&self, row: &StringRecord, unit: Option<TimeUnit>) -> Result<Moment, JobsError> {
-        let cell = self.read_text(row);
-        if cell.is_empty() {
-            return Err(JobsError::NoValue(self.heading.clone()));
+    /// The value of a time such as `1,500`, which may have separators of thousands. `None` for any other cell.
+    pub fn read_grouped_number(&self, cell: &str) -> Result<Option<f64>, JobsError> {
+        if cell.len() >= 16 || has_unit(cell) || !cell.split(['.', ',']).skip(1).any(|group| group.len() == 3) {
+            return Ok(None);
         }
-        // Unlike a load file, a list of jobs that a spreadsheet has saved often has separators of thousands here.
-        if cell.len() < 16 && cell.split(['.', ',']).skip(1).any(|group| group.len() == 3) && !has_unit(cell) {
-            match self.read_number(cell, Measure::Metric, 1.0) {
-                Ok(Some(number)) => return time::read(&number.to_string(), unit).map_err(|cause| self.blame(cause)),
-                Err(error @ JobsError::Cell(_, Cause::DecimalMark(_))) => return Err(error),
-                _ => {}
-            }
+        match self.read_number(cell, Measure::Metric, 1.0) {
+            Err(error @ JobsError::Cell(_, Cause::DecimalMark(_))) => Err(error),
+            other => Ok(other.ok().flatten()),
         }
-        time::read(cell, unit).map_err(|cause| self.blame(cause))
     }
 }
 
@@ -153,7 +149,7 @@ impl UnitColumn {
             Some(name) => Unit::Known(measure.factor(name).ok_or_else(|| JobsError::NoSuchUnit(key, name.to_owned()))?),
             None => heading::unit(&column.heading, measure, None),
         };
-        Ok(UnitColumn { column, key, unit })
+        Ok(UnitColumn { column, key, unit, has_default_unit: unit == Unit::Absent })
     }
 
     /// A column of durations. `general` is the script's `time_unit`, which applies if the heading has no unit.
@@ -161,13 +157,19 @@ impl UnitColumn {
         let key = "duration";
         let named = named.map(|name| time::length_of(name).ok_or_else(|| JobsError::NoSuchUnit(key, name.to_owned())));
         let to_length = |unit: TimeUnit| if let TimeUnit::Length(length) = unit { Some(length) } else { None };
-        let in_heading = time::unit_of(&column.heading).and_then(to_length);
-        let unit = match named.transpose()?.or(in_heading).or(general.and_then(to_length)) {
+        let length = named.transpose()?.or(time::length_in(&column.heading)).or(general.and_then(to_length));
+        let unit = match length {
             Some(length) => Unit::Known(length as f64),
             None if heading::brackets(&column.heading).any(|(_, it)| time::length_of(it).is_none()) => Unit::Unknown,
             None => Unit::Known(SECOND),
         };
-        Ok(UnitColumn { column, key, unit })
+        Ok(UnitColumn { column, key, unit, has_default_unit: length.is_none() })
+    }
+
+    /// Whether nothing names the unit of this row's cell.
+    pub fn lacks_unit(&self, row: &StringRecord) -> bool {
+        let cell = self.column.read_text(row);
+        self.has_default_unit && !has_unit(cell) && !cell.contains(':')
     }
 
     /// [millicores]

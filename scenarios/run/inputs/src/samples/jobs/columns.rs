@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use csv::StringRecord;
 use manifests::names;
 
-use super::super::time::{self, TimeUnit};
 use super::super::{Measure, heading};
 use super::cells::{Column, Marks, UnitColumn};
+use super::times::{Time, TimeColumn};
 use super::{DeviceRequest, JobRow, JobsChoice, JobsError};
+use crate::duration::Nanos;
 
 /// The keys of `columns` besides extended resources. Each is also the usual heading of its column.
-pub const COLUMNS: [&str; 9] =
-    ["arrival", "duration", "pods", "cpu", "memory", "devices", "device_memory", "priority", "group"];
+pub const COLUMNS: [&str; 11] =
+    ["arrival", "duration", "start", "end", "pods", "cpu", "memory", "devices", "device_memory", "priority", "group"];
 
 /// Kubernetes allows no more parallel pods in an indexed Job.
 const MAX_PODS: u64 = 100_000;
@@ -23,14 +24,15 @@ const MAX_EXTENDED: u64 = 1_000_000_000;
 const MAX_PRIORITY: u64 = 1_000_000_000;
 /// [bytes]
 const MAX_GROUP: usize = 200;
+/// A pod that asks for 1,000 cores or more may mean millicores. [millicores]
+const DOUBTFUL_CPU: u64 = 1_000_000;
 
 #[derive(Clone, Debug)]
 pub(super) struct Columns {
     /// The number of headings.
     width: usize,
-    pub arrival: Column,
-    pub arrival_unit: Option<TimeUnit>,
-    duration: UnitColumn,
+    pub arrival: TimeColumn,
+    run_time: RunTime,
     pods: Option<Column>,
     cpu: Option<UnitColumn>,
     memory: Option<UnitColumn>,
@@ -42,6 +44,17 @@ pub(super) struct Columns {
     extended: BTreeMap<String, Column>,
     /// The headings of all other columns.
     pub unused: Vec<String>,
+}
+
+/// The columns that say how long a job runs.
+#[derive(Clone, Debug)]
+enum RunTime {
+    Duration(UnitColumn),
+    /// Without `start`, a job runs from its arrival on.
+    Interval {
+        start: Option<TimeColumn>,
+        end: TimeColumn,
+    },
 }
 
 /// The row of headings, while its columns are given out.
@@ -95,6 +108,22 @@ impl Headings<'_> {
         self.take_column(key)?.ok_or_else(|| self.describe_missing(key))
     }
 
+    /// `duration` counts before `end`, unless the script names only `end`.
+    fn take_run_time(&mut self, arrival: &TimeColumn) -> Result<RunTime, JobsError> {
+        let choice = self.choice;
+        let is_named = |key: &str| choice.columns.get(key).is_some_and(|heading| !heading.is_empty());
+        if (is_named("duration") || !is_named("end"))
+            && let Some(column) = self.take_column("duration")?
+        {
+            let unit = choice.units.get("duration").map(String::as_str);
+            return Ok(RunTime::Duration(UnitColumn::of_durations(column, unit, choice.time_unit)?));
+        }
+
+        let end = self.take_column("end")?.ok_or_else(|| self.describe_missing("duration"))?;
+        let start = self.take_column("start")?.map(|column| arrival.make_related(column, choice));
+        Ok(RunTime::Interval { start, end: arrival.make_related(end, choice) })
+    }
+
     fn take_amounts(&mut self, key: &'static str, measure: Measure) -> Result<Option<UnitColumn>, JobsError> {
         let unit = self.choice.units.get(key).map(String::as_str);
         self.take_column(key)?.map(|column| UnitColumn::of_amounts(column, key, measure, unit)).transpose()
@@ -120,15 +149,12 @@ impl Columns {
     pub fn find(row: &StringRecord, delimiter: u8, choice: &JobsChoice) -> Result<Self, JobsError> {
         let marks = Marks { decimal: choice.decimal, usual: if delimiter == b';' { ',' } else { '.' } };
         let mut headings = Headings { row, choice, marks, used: BTreeSet::new() };
-        let arrival = headings.take_required("arrival")?;
-        let duration = headings.take_required("duration")?;
-        let duration_unit = choice.units.get("duration").map(String::as_str);
+        let arrival = TimeColumn::of_arrivals(headings.take_required("arrival")?, choice);
 
         let mut columns = Columns {
             width: row.len(),
-            arrival_unit: choice.time_unit.or_else(|| time::unit_of(&arrival.heading)),
+            run_time: headings.take_run_time(&arrival)?,
             arrival,
-            duration: UnitColumn::of_durations(duration, duration_unit, choice.time_unit)?,
             pods: headings.take_column("pods")?,
             cpu: headings.take_amounts("cpu", Measure::Cpu)?,
             memory: headings.take_amounts("memory", Measure::Memory)?,
@@ -149,9 +175,44 @@ impl Columns {
 
     /// The decimal mark that a number of this row shows, if any does.
     pub fn find_decimal_mark(&self, row: &StringRecord) -> Option<char> {
-        let amounts = [&self.cpu, &self.memory, &self.device_memory].into_iter().flatten().map(|it| &it.column);
-        let mut columns = [&self.arrival, &self.duration.column].into_iter().chain(amounts);
+        let amounts = [&self.cpu, &self.memory, &self.device_memory].into_iter().flatten();
+        let amounts = self.find_durations().into_iter().chain(amounts).map(|it| &it.column);
+        let mut columns = self.list_times().map(|it| &it.column).chain(amounts);
         columns.find_map(|column| column.find_decimal_mark(row))
+    }
+
+    pub fn list_times(&self) -> impl Iterator<Item = &TimeColumn> {
+        let others = match &self.run_time {
+            RunTime::Duration(_) => [None, None],
+            RunTime::Interval { start, end } => [start.as_ref(), Some(end)],
+        };
+        std::iter::once(&self.arrival).chain(others.into_iter().flatten())
+    }
+
+    fn find_durations(&self) -> Option<&UnitColumn> {
+        if let RunTime::Duration(column) = &self.run_time { Some(column) } else { None }
+    }
+
+    pub fn lacks_start(&self) -> bool {
+        matches!(self.run_time, RunTime::Interval { start: None, .. })
+    }
+
+    /// The headings of a row's plain numbers that may not have the default unit, each with that unit.
+    pub fn list_assumed_units(&self, row: &StringRecord, job: &JobRow, first: Time) -> Vec<(String, &'static str)> {
+        let mut units = Vec::new();
+        if let Some(durations) = self.find_durations()
+            && first.has_other_unit
+            && durations.lacks_unit(row)
+        {
+            units.push((durations.column.heading.clone(), "seconds"));
+        }
+        if let Some(cpu) = &self.cpu
+            && job.cpu >= DOUBTFUL_CPU
+            && cpu.lacks_unit(row)
+        {
+            units.push((cpu.column.heading.clone(), "cores"));
+        }
+        units
     }
 
     pub fn check_width(&self, row: &StringRecord) -> Result<(), JobsError> {
@@ -161,7 +222,7 @@ impl Columns {
 
     /// All but its line and its arrival.
     pub fn read_job(&self, row: &StringRecord) -> Result<JobRow, JobsError> {
-        let mut job = JobRow { duration: self.duration.read_duration(row)?, pods: 1, ..JobRow::default() };
+        let mut job = JobRow { duration: self.read_duration(row)?, pods: 1, ..JobRow::default() };
         if let Some(column) = &self.pods {
             job.pods = column.read_count(row, 1, MAX_PODS)?.unwrap_or(1) as u32;
         }
@@ -192,6 +253,13 @@ impl Columns {
             }
         }
         Ok(job)
+    }
+
+    fn read_duration(&self, row: &StringRecord) -> Result<Nanos, JobsError> {
+        match &self.run_time {
+            RunTime::Duration(column) => column.read_duration(row),
+            RunTime::Interval { start, end } => end.read_time_since(row, start.as_ref().unwrap_or(&self.arrival)),
+        }
     }
 
     fn read_device_request(&self, row: &StringRecord) -> Result<Option<DeviceRequest>, JobsError> {

@@ -46,8 +46,18 @@ pub enum JobsError {
     Unit(&'static str, String, &'static str),
     #[error("{} is no unit for `{}`", quoted(.1), .0)]
     NoSuchUnit(&'static str, String),
-    #[error("this job arrives before the job above it")]
+    #[error("this job arrives before the job above it, or on a later day")]
     Order,
+    /// The headings of the end and of the start.
+    #[error("the time in the column {} is before that in the column {}", quoted(.0), quoted(.1))]
+    EarlyEnd(String, String),
+    #[error("column {}: {} has a different format than the times before it", quoted(.0), quoted(.1))]
+    MixedTimes(String, String),
+    #[error("column {}: with {}, the arrivals cover more than 50 years", quoted(.0), quoted(.1))]
+    LongSpan(String, String),
+    /// The heading, the cell, and what the file's dates begin with.
+    #[error("column {}: {} does not have the {} first", quoted(.0), quoted(.1), .2)]
+    DayOrder(String, String, &'static str),
     #[error("it has more than {} different {}", with_commas(MAX_KINDS as u64), .0)]
     TooManyKinds(&'static str),
 }
@@ -64,19 +74,32 @@ impl JobsError {
                 "write a line of headings such as `arrival,duration,cpu`, and a line for each job".into()
             }
             JobsError::EndlessRow => "look for a quote that is not closed".into(),
+            JobsError::NoColumn(key, name, headings) if key == "duration" && name == key => format!(
+                "it has {}; name the column with #{{ file: …, columns: #{{ duration: \"HEADING\" }} }}, or name \
+                 `start` and `end` there",
+                listed(headings)
+            ),
             JobsError::NoColumn(key, _, headings) => format!(
                 "it has {}; name the column with #{{ file: …, columns: #{{ {key:?}: \"HEADING\" }} }}",
                 listed(headings)
             ),
             JobsError::Cells(..) => "give each row all its cells, and quote numbers that have a comma".into(),
             JobsError::Cell(_, Cause::Number(_) | Cause::Negative(_) | Cause::Unit(..)) => return None,
+            JobsError::Cell(_, Cause::DayOrMonth(_)) => {
+                "name the order: #{ file: …, day_first: true }, or false for the month first".into()
+            }
             JobsError::Cell(_, cause) => cause.hint()?,
             JobsError::Duration(..) => "write a number of seconds, or a duration like 90m, 1h30m or 1:30:00".into(),
             JobsError::PartOfDevice(..) => "for a part of a card, give its memory in a column `device_memory`".into(),
             JobsError::Unit(key, _, unit) => format!("name it: #{{ file: …, units: #{{ {key}: {unit:?} }} }}"),
             JobsError::NoSuchUnit(..) => "units are case-sensitive, as in m, Mi, GB or min".into(),
             JobsError::Millibytes(..) => "write M for megabytes, or Mi for mebibytes".into(),
-            JobsError::Order => "sort the rows by their arrival, the earliest first".into(),
+            JobsError::Order => "add the date to each time, or sort the rows if they are of one day".into(),
+            JobsError::EarlyEnd(..) => "remove the jobs that never ran, and give times of day their date".into(),
+            JobsError::MixedTimes(..) | JobsError::LongSpan(..) => {
+                "write all times in one format, or name the unit of numbers: #{ file: …, time_unit: \"ms\" }".into()
+            }
+            JobsError::DayOrder(..) => "write all dates in one order, and check `day_first` if you have set it".into(),
             JobsError::TooManyKinds(_) => "round them, because each needs an object in the cluster".into(),
             _ => return None,
         })

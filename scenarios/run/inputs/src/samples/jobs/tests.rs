@@ -1,6 +1,7 @@
 use std::fmt::Write;
 
 use super::parts::PART;
+use super::sorting::MIN_PORTION;
 use super::*;
 use crate::files::UserFiles;
 
@@ -92,7 +93,7 @@ fn the_script_names_columns_and_units() {
         columns: to_map(&[("arrival", "submit"), ("memory", "mem"), ("nvidia.com/gpu", "GPUs"), ("priority", "")]),
         units: to_map(&[("memory", "Mi"), ("duration", "h")]),
         time_unit: TimeUnit::named("ms"),
-        decimal: None,
+        ..JobsChoice::default()
     };
     let jobs = read_jobs(b"submit,duration,mem,gpus,priority\n2500,2,512,1,high\n", &choice).expect("it is valid");
     assert_eq!(jobs, read_plain("arrival,duration,memory,nvidia.com/gpu\n2.5,2h,512Mi,1\n"));
@@ -115,6 +116,26 @@ fn the_unit_in_a_heading_of_durations_counts_before_the_time_unit() {
     let choice = JobsChoice { time_unit: TimeUnit::named("ms"), ..JobsChoice::default() };
     let jobs = read_jobs(b"arrival,duration (min)\n2000,15\n", &choice).expect("it is valid");
     assert_eq!(jobs, read_plain("arrival,duration\n2,15m\n"));
+    let jobs = read_jobs(b"arrival,duration (s)\n2000,15\n", &choice).expect("it is valid");
+    assert_eq!(jobs, read_plain("arrival,duration\n2,15s\n"));
+}
+
+#[test]
+fn an_unsorted_file_of_several_portions_gives_its_jobs_by_arrival() {
+    let count = 2 * MIN_PORTION + 7;
+    let mut text = "arrival,duration\r\n".to_owned();
+    let mut expected = Vec::new();
+    for row in 0..count {
+        // Many rows have the same arrival, also at the border of two portions.
+        let arrival = row as u64 * 7_919 % 613;
+        write!(text, "{arrival},60\r\n").expect("a string takes any text");
+        expected.push((arrival * 1_000_000_000, row + 2));
+    }
+    expected.sort_unstable();
+
+    let jobs = read_jobs(&to_utf16(&text), &JobsChoice::default()).expect("the file is valid");
+    assert!(jobs.iter().map(|job| (job.arrival, job.line)).eq(expected));
+    assert!(jobs.iter().map(|job| job.number).eq(2..count + 2));
 }
 
 #[test]

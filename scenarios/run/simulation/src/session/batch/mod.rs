@@ -221,11 +221,7 @@ impl<'a> JobFiles<'a> {
         let folder = &self.session.folder;
         let template = spec.template.as_ref().map(|it| Template::read(it, folder, setup.only_scheduler)).transpose()?;
         let (file, summary) = open_table(folder, &mut spec)?;
-        // A misspelled heading would otherwise give jobs without that request.
-        for heading in &summary.unused_columns {
-            let report = AssumptionKind::UnreadColumn.about(spec.file.clone()).subject(heading.clone());
-            self.session.world.report_assumption(report);
-        }
+        self.report_assumptions(&spec.file, &summary);
 
         let number = self.session.batch.submissions.len();
         let name = if number == 0 { "jobs".into() } else { format!("jobs{}", number + 1).into() };
@@ -239,6 +235,20 @@ impl<'a> JobFiles<'a> {
         let file = submission.maker.spec.file.clone();
         self.session.batch.submissions.push(submission);
         Ok((number, file, summary))
+    }
+
+    fn report_assumptions(&mut self, file: &str, summary: &JobsSummary) {
+        let world = &mut self.session.world;
+        // A misspelled heading would otherwise give jobs without that request.
+        for heading in &summary.unused_columns {
+            world.report_assumption(AssumptionKind::UnreadColumn.about(file.to_owned()).subject(heading));
+        }
+        for (heading, unit) in &summary.assumed_units {
+            world.report_assumption(AssumptionKind::ColumnUnit.about(file.to_owned()).subject(heading).detail(*unit));
+        }
+        if summary.lacks_start {
+            world.report_assumption(AssumptionKind::JobStart.about(file.to_owned()));
+        }
     }
 
     fn prepare_objects(&mut self, file: &mut Submission, summary: &JobsSummary, needs: &Needs) {
