@@ -201,7 +201,7 @@ fn the_masks_of_the_third_format_match_values_that_are_no_longer_masked() {
         "wavetank snapshot 3\n\n{0}{0}\
         $ kubectl get configmap -o custom-columns=NAME:.metadata.name,WAIT:.data.wait\n\
         \x20 NAME  WAIT\n  a-…  …  (×2)\n  kube-root-ca.crt  <none>\n\
-        @ long\n{long}  … 2 more lines, digest 00000000\n",
+        @ long\n{long}  … 2 more lines, digest 42227133\n",
         "$ kubectl create configmap a-… --from-literal=wait=5ms\n  configmap/a-… created\n"
     );
     let folder = store(script);
@@ -212,6 +212,27 @@ fn the_masks_of_the_third_format_match_values_that_are_no_longer_masked() {
     folder.run("test t.rhai").ends(1).says("printed something else");
     folder.write("t.snapshot", &old.replace("2 more lines", "3 more lines"));
     folder.run("test t.rhai").ends(1).says("`long` has changed");
+}
+
+#[test]
+fn the_third_format_compares_the_end_of_a_long_output() {
+    let keys = |last: u32| String::from_iter((1000..=last).map(|number| format!("    k{number}: a\n")));
+    let map = format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: c}}\ndata:\n{}    wait: 500ms\n", keys(1320));
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", r#"cluster(); kubectl("create -f c.yaml"); kubectl("get cm c -o yaml");"#);
+    // As version 0.1.2 has stored it. The lines of the digest have a masked timestamp, revision and UID.
+    let old = format!(
+        "wavetank snapshot 3\nseed 1, profile laptop\n\n$ kubectl create -f c.yaml\n  configmap/c created\n\
+        $ kubectl get cm c -o yaml\n  apiVersion: v1\n  data:\n{}  … 32 more lines, digest 2a1344a9\n",
+        keys(1297)
+    );
+    folder.write("t.snapshot", &old);
+
+    folder.write("c.yaml", &format!("{map}    z: good\n"));
+    folder.run("test t.rhai").ends(0);
+    folder.run("test t.rhai --seed 7").ends(0);
+    folder.write("c.yaml", &format!("{map}    z: bad\n"));
+    folder.run("test t.rhai").ends(1).says("printed something else");
 }
 
 #[test]

@@ -106,15 +106,17 @@ impl<'a> Masks<'a> {
 
 /// The times in the files that the script has read are the user's, even if the clock has shown them too.
 fn record_inputs(generated: &mut Generated, run: &Run) {
-    let Some(session) = &run.session else { return };
-    let files = session.files().unrecorded();
     // The terminal reads the script's whole folder, with the other tests and their stored results.
     let is_of_test = |path: &Path| path.extension().is_some_and(|it| it == "rhai" || it == "snapshot" || it == "md");
     for path in run.outline.inputs.iter().filter(|path| !is_of_test(path)) {
-        if let Ok(text) = files.read_up_to(path, MAX_INPUT) {
+        if let Some(text) = read_input(run, path) {
             generated.add_source(&text);
         }
     }
+}
+
+pub(super) fn read_input(run: &Run, path: &Path) -> Option<String> {
+    run.session.as_ref()?.files().unrecorded().read_up_to(path, MAX_INPUT).ok()
 }
 
 /// Records the values that only their command shows to be generated.

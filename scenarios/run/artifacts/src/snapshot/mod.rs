@@ -9,8 +9,8 @@
 //! * `text` – the file format; `compare`, `report` – the differences between two snapshots; `added` – the part of
 //!   them that comes from a new workload.
 //! * `rewording`, `patterns` – match the masks of a stored snapshot with the values of a run.
-//! * `version_1`, `version_2` – older files, and the rules by which they are compared; `old_findings` – the same for
-//!   the findings of trials.
+//! * `version_1`, `version_2`, `version_3` – older files, and the rules by which they are compared; `old_findings` –
+//!   the same for the findings of trials.
 
 mod added;
 mod braces;
@@ -31,6 +31,7 @@ mod text;
 mod times;
 mod version_1;
 mod version_2;
+mod version_3;
 
 use std::path::{Path, PathBuf};
 

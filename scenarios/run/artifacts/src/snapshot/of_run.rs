@@ -1,5 +1,6 @@
 //! Divides a run into steps, and fills them with its commands, values and outcome.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
@@ -13,6 +14,7 @@ use super::command_line::{self, Effect};
 use super::masks::{self, Masks, hide};
 use super::outcome::Outcome;
 use super::step::{Entry, Original, Step};
+use super::version_3::OldMasks;
 use super::{Command, Exit, output};
 
 /// The tag or digest in `kubectl set image`.
@@ -125,6 +127,7 @@ struct Origins<'a> {
     /// With its modules and settings.
     script: String,
     masks: Masks<'a>,
+    old_masks: OnceCell<OldMasks>,
     /// The nodes that the script does not name.
     unnamed_nodes: BTreeSet<String>,
     /// The workloads that it names, as `deployment/web`.
@@ -142,7 +145,20 @@ impl<'a> Origins<'a> {
         let unnamed_nodes = nodes.filter(|node| !named.contains(node.as_str())).cloned().collect();
         let words = script.split(|c| c != '/' && ends_name(c));
         let named_workloads = words.filter(|word| command_line::is_workload(word)).map(str::to_owned).collect();
-        Origins { script, masks, unnamed_nodes, named_workloads }
+        Origins { script, masks, old_masks: OnceCell::new(), unnamed_nodes, named_workloads }
+    }
+
+    /// The masks of version 3, if `text` is long enough to have had a digest there.
+    fn find_old_masks(&self, run: &Run, text: &str) -> Option<&OldMasks> {
+        text.lines().nth(output::MAX_LINES)?;
+        Some(self.old_masks.get_or_init(|| {
+            let mut old_masks = OldMasks::default();
+            old_masks.add_source(&self.script);
+            for text in run.outline.inputs.iter().filter_map(|path| masks::read_input(run, path)) {
+                old_masks.add_source(&text);
+            }
+            old_masks
+        }))
     }
 
     /// The line of a command and its workload, if the script has looked that up.
@@ -161,7 +177,9 @@ impl<'a> Origins<'a> {
         let action = |title: String| (Entry::Action(hide(&title)), Original { title, ..Original::default() });
         let value = |name: &str, text: &str| {
             let lines = text.lines().map(|line| self.masks.mark_with_times(&output::plain(line))).collect();
-            let original = Original { title: self.masks.mark(&one_line(name)), lines, ..Original::default() };
+            let title = self.masks.mark(&one_line(name));
+            let old_digest = self.find_old_masks(run, text).and_then(|masks| masks.digest_value(text));
+            let original = Original { title, lines, old_digest, ..Original::default() };
             (Entry::Value { name: hide(&original.title), lines: output::limited(original.hide_lines()) }, original)
         };
 
@@ -197,7 +215,9 @@ impl<'a> Origins<'a> {
         let marked = output::mark(line, &typed.output, &self.masks);
         let lines = marked.iter().map(|printed| self.without_nodes(printed.trim_end(), line)).collect();
         let is_read = run.outline.read_commands.contains(&index);
-        let original = Original { title, lines, command: Some(index), is_read };
+        let old_masks = self.find_old_masks(run, &typed.output);
+        let old_digest = old_masks.and_then(|masks| masks.digest_output(line, &typed.output));
+        let original = Original { title, lines, command: Some(index), is_read, old_digest };
 
         let command = Command {
             line: hide(&original.title),

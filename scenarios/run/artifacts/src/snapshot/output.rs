@@ -40,20 +40,26 @@ static PROGRESS: LazyLock<Regex> = LazyLock::new(|| {
 
 /// The lines to keep of the output of `command`, with marks around their generated values.
 pub(super) fn mark(command: &str, output: &str, masks: &Masks<'_>) -> Vec<String> {
+    let has_counters = command_line::prints_counters(command);
+    let mut reader = Reader::new(command_line::verb(command) == "top", &str::to_owned);
+    select(command, output, &VALUE.to_string(), &mut |line| {
+        let line = reader.masked(line);
+        if has_counters { masks.mark_with_counters(&line) } else { masks.mark(&line) }
+    })
+}
+
+/// The lines to keep, each as `mask` returns it. `restarts` is how the masked restarts of a pod begin.
+pub(super) fn select(command: &str, output: &str, restarts: &str, mask: &mut dyn FnMut(&str) -> String) -> Vec<String> {
     let verb = command_line::verb(command);
     let is_table = matches!(verb, "get" | "events") && !command_line::has_format(command);
-    let has_counters = command_line::prints_counters(command);
     let confirms = command_line::effect(command) != Effect::Reads;
 
-    let mut reader = Reader::new(verb == "top", &str::to_owned);
     let mut lines = Vec::new();
     for line in output.lines().filter(|line| matches!(verb, "logs" | "exec" | "get") || !PROGRESS.is_match(line)) {
-        let line = reader.masked(&plain(line));
-        let line = if has_counters { masks.mark_with_counters(&line) } else { masks.mark(&line) };
-        lines.extend(match line {
+        lines.extend(match mask(&plain(line)) {
             line if verb == "drain" => of_drain(&line),
             line if confirms && confirmed(&line).is_some() => Some(confirmation(&line)),
-            row if is_table => Some(as_back_off(&row)),
+            row if is_table => Some(as_back_off(&row, restarts)),
             line => Some(line),
         });
     }
@@ -104,18 +110,18 @@ pub(super) fn limited(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
-/// The number of lines that a line with a digest stands for.
-pub(super) fn count_omitted(line: &str) -> Option<&str> {
-    Some(line.strip_prefix("… ")?.split_once(" more lines, digest ")?.0)
+pub(super) fn is_digest(line: &str) -> bool {
+    line.starts_with("… ") && line.contains(" more lines, digest ")
 }
 
-/// A failing pod alternates between its error and the back-off. Its restarts have a mark, unless there are none.
-fn as_back_off(row: &str) -> String {
+/// A failing pod alternates between its error and the back-off. Its restarts are masked, unless there are none.
+fn as_back_off(row: &str, restarts: &str) -> String {
     let mut row = row.replace("ErrImagePull  ", "ImagePullBackOff  ");
     for start in ["  ", "  Init:"] {
         for error in ["Error", "OOMKilled", "RunContainerError", "PostStartHookError"] {
             if row.contains(error) {
-                row = row.replace(&format!("{start}{error}  {VALUE}"), &format!("{start}CrashLoopBackOff  {VALUE}"));
+                let back_off = format!("{start}CrashLoopBackOff  {restarts}");
+                row = row.replace(&format!("{start}{error}  {restarts}"), &back_off);
             }
         }
     }

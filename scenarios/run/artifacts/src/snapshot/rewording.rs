@@ -4,11 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use simulation::history::mask;
-
 use super::compare::{paired, title};
-use super::masks::hide;
-use super::output::{self, MAX_LINES, NO_OUTPUT};
+use super::output::{self, NO_OUTPUT};
 use super::patterns::Patterns;
 use super::step::{Entry, Original, Step};
 use super::{Command, braces, columns};
@@ -143,11 +140,15 @@ fn reword_lines(
         return own;
     }
 
+    // A digest is no pattern, so it is that of the lines with the masks of the stored version.
+    let digest = if is_old { original.old_digest.as_ref() } else { own.last() };
     let reword_with = |patterns: &[String]| {
         let patterns = Patterns::new(patterns.iter().map(String::as_str), is_old);
         let mut lines = reduce(original.lines.iter().map(|line| patterns.reword(line)).collect());
-        if let Some(digest) = lines.last_mut().filter(|last| output::count_omitted(last).is_some()) {
-            *digest = choose_digest(digest, stored, &own, original, is_old);
+        if let Some((last, digest)) = lines.last_mut().zip(digest)
+            && output::is_digest(last)
+        {
+            last.clone_from(digest);
         }
         lines
     };
@@ -167,16 +168,4 @@ fn reword_lines(
     unmatched.retain(|pattern| !hidden.contains(pattern));
     let plainer = reword_with(&unmatched);
     if BTreeSet::from_iter(&plainer).len() > BTreeSet::from_iter(&lines).len() { plainer } else { lines }
-}
-
-/// The last line of a long output. A digest is no pattern, so it is that of the lines with the run's own masks.
-fn choose_digest(reworded: &str, stored: &[String], own: &[String], original: &Original, is_old: bool) -> String {
-    let (Some(stored), Some(own)) = (stored.last(), own.last()) else { return reworded.to_owned() };
-    // Version 3 has hashed other masks, so that only the number of such lines can be compared.
-    let may_have_masks = |line: &String| hide(line).contains('…') || mask::printed(line) != *line;
-    let has_same_count = output::count_omitted(reworded) == output::count_omitted(stored);
-    if is_old && has_same_count && original.lines.iter().skip(MAX_LINES).any(may_have_masks) {
-        return stored.clone();
-    }
-    own.clone()
 }

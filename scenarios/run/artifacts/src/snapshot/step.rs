@@ -49,6 +49,8 @@ pub(super) struct Original {
     pub command: Option<usize>,
     /// Whether it is a command whose output the script reads. Its entry then has no output.
     pub is_read: bool,
+    /// Of a long output: its last line in version 3.
+    pub old_digest: Option<String>,
 }
 
 /// One line of an outcome.
