@@ -97,6 +97,22 @@ fn no_chain_of_steps_draws_the_value_of_a_secret() {
 }
 
 #[test]
+fn a_patch_of_the_objects_in_a_file_is_drawn_without_its_values() {
+    let script = r#"cluster(); shell("kubectl create secret generic two --dry-run=client -o yaml > two.yaml");
+        shell("kubectl apply -f two.yaml"); kubectl("create deployment web --image=nginx --replicas=2");
+        shell(`kubectl patch -f two.yaml --typ merge -p '{"stringData":{"password":"swordfish"}}'`);
+        shell(`kubectl patch --filename=two.yaml -p '{"stringData":{"password":"swordfish"}}'`); run_for("2s");"#;
+    let folder = play("patched-file", script);
+    for kind in ["architecture", "cascade", "waterfall", "sequence"] {
+        folder.run(&format!("chart --run run --kind {kind} --of secret/two -o f.svg")).ends(0);
+        assert!(!folder.read("f.svg").contains("swordfish"), "{kind}");
+    }
+    let notes = folder.run("chart --run run --kind architecture --of secret/two --frames -o f/s.svg").ends(0);
+    assert!(!notes.says("You type: kubectl patch\n").stdout.contains("swordfish"));
+    folder.run("chart --run run --kind architecture --frames -o f/s.svg").ends(0).says("--replicas=2");
+}
+
+#[test]
 fn only_a_fault_that_ends_has_a_closing_tick() {
     let count_lines = |name: &str, ending: &str| {
         let script = format!(

@@ -368,11 +368,22 @@ pub(crate) fn shorten_command(line: &str) -> String {
 }
 
 /// A reader of a chain of steps needs flags such as `--replicas=5`, so only a command that may fill a Secret is cut.
+///
+/// The requests of a command cannot decide that, because a mistyped command sends none.
 pub(crate) fn hide_secret_values(line: &str) -> String {
-    if line.to_lowercase().contains("secret") || line.starts_with("helm") {
+    let words = Vec::from_iter(line.split_whitespace());
+    let program = words.first().copied().unwrap_or("");
+    // A call such as `operator: update pods/web` has no values. Any other real program may take some, as helm does.
+    let names_its_objects = matches!(program, "kubectl" | "etcdctl") || program.ends_with(':');
+    let patches_a_file = words.contains(&"patch") && words.iter().any(|word| is_flag_for_files(word));
+    if !names_its_objects || patches_a_file || line.to_lowercase().contains("secret") {
         return shorten_command(line);
     }
     line.to_owned()
+}
+
+fn is_flag_for_files(word: &str) -> bool {
+    ["-f", "-k", "-Rf", "--filename", "--kustomize"].iter().any(|flag| word.starts_with(flag))
 }
 
 /// The steps in one sentence: the alternative text of a picture.
