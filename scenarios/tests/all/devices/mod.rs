@@ -15,6 +15,19 @@ fn claims_find_what_drivers_publish() {
     insta::assert_snapshot!(play("published", &format!("{HELPERS}{}", include_str!("published.rhai"))));
 }
 
+/// Version 0.1.2 accepted 24 attributes beside those of a partition.
+#[test]
+fn a_card_makes_room_for_the_attributes_of_its_description() {
+    let script = r#"let own = #{ brand: "mine" };
+        for n in 1..24 { own[`a${n}`] = n; }
+        cluster(#{ nodes: [#{ devices: #{ model: "a100-40gb", sharing: "partitions", attributes: own } }] });
+        let slice = list("resourceslices").find(|it| it.spec.devices != ());
+        let partition = slice.spec.devices[1];
+        expect_eq(partition.capacity.keys(), ["memory"], "the other capacities have made room");
+        expect_eq(partition.attributes.brand.string, "mine", "a stated attribute stays");"#;
+    Folder::new("devices-crowded").script(script).ends(0);
+}
+
 #[test]
 fn only_a_container_with_a_device_misses_the_files_of_a_driver() {
     let folder = Folder::new("devices-driver-files");

@@ -25,6 +25,20 @@ const MAX_DEVICES: u64 = 128;
 /// The API's limits for a slice whose devices may get taints.
 const DEVICES_PER_SLICE: usize = 64;
 const COUNTER_SETS_PER_SLICE: usize = 8;
+/// The API's limit for the attributes and capacities of one device.
+const MAX_PROPERTIES: usize = 32;
+/// What a built-in GPU gives up, in this order, if the description's own attributes and capacities need the room.
+const DISPENSABLE: [&str; 9] = [
+    "brand",
+    "cudaDriverVersion",
+    "driverVersion",
+    "ofaEngines",
+    "jpegEngines",
+    "encoders",
+    "decoders",
+    "copyEngines",
+    "multiprocessors",
+];
 
 type Attributes = BTreeMap<String, api::DeviceAttribute>;
 type Capacities = BTreeMap<String, api::DeviceCapacity>;
@@ -45,6 +59,8 @@ struct Description<'a> {
     attributes: Attributes,
     /// Only those that the description states.
     capacities: Capacities,
+    /// The names of the attributes and capacities that the description states.
+    stated: Vec<String>,
 }
 
 /// What one driver publishes for a node.
@@ -227,12 +243,14 @@ impl<'a> Description<'a> {
         for (name, value) in fields(map, "capacity", "#{ bandwidth: \"100G\" }")?.into_iter().chain(memory) {
             capacities.insert(name.to_owned(), read_capacity(name, value)?);
         }
+        let mut stated = Vec::from_iter(capacities.keys().cloned());
         let mut attributes = gpu.map_or_else(Attributes::new, list_gpu_attributes);
         for (name, value) in fields(map, "attributes", "#{ vendor: \"acme\" }")? {
             attributes.insert(name.to_owned(), read_attribute(value));
+            stated.push(name.to_owned());
         }
         let sharing = read_sharing(text(map, "sharing")?, gpu, capacities.contains_key("memory"))?;
-        Ok(Description { gpu, driver, count, sharing, attributes, capacities })
+        Ok(Description { gpu, driver, count, sharing, attributes, capacities, stated })
     }
 
     /// Lets the API server's rules judge one of the devices. The slices that it refuses would just be missing.
@@ -271,9 +289,23 @@ impl<'a> Description<'a> {
             allow_multiple_allocations: matches!(self.sharing, Sharing::Capacity).then_some(true),
             ..Default::default()
         };
+        let first = pool.devices.len();
         match self.sharing {
             Sharing::Partitions(partitions) => self.add_partitioned_card(partitions, device, index, pool),
             _ => pool.devices.push(device),
+        }
+        for device in &mut pool.devices[first..] {
+            self.make_room(device);
+        }
+    }
+
+    fn make_room(&self, device: &mut api::Device) {
+        let (Some(attributes), Some(capacities)) = (&mut device.attributes, &mut device.capacity) else { return };
+        for name in DISPENSABLE {
+            if attributes.len() + capacities.len() > MAX_PROPERTIES && !self.stated.iter().any(|own| own == name) {
+                attributes.remove(name);
+                capacities.remove(name);
+            }
         }
     }
 
