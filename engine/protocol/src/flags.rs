@@ -24,6 +24,9 @@ pub struct Flags {
     /// The controllers that do not have their default number of workers.
     pub workers: BTreeMap<Agent, usize>,
     pub max_unschedulable: Duration,
+    /// Whether the scheduler repeats searches for devices and failed attempts whose result it knows. Only tests set it.
+    #[doc(hidden)]
+    pub every_search: bool,
     pub api_server: ApiServerFlags,
     pub compaction: etcd::database::CompactionPace,
     /// `None`: etcd's default.
@@ -134,6 +137,7 @@ impl Default for Flags {
             manager_election: Election::of("kube-controller-manager"),
             workers: BTreeMap::new(),
             max_unschedulable: MAX_UNSCHEDULABLE,
+            every_search: false,
             api_server: ApiServerFlags::DEFAULT,
             compaction: etcd::database::CompactionPace::DEFAULT,
             max_learners: None,

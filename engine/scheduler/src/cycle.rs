@@ -9,19 +9,22 @@
 use std::sync::Arc;
 
 use super::cache::pod_info::PodInfo;
+use super::cost::Work;
 use super::devices::allocator::Failure;
 use super::diagnosis::{self, fit_error};
 use super::explain::{self, Explanation, Woken};
 use super::framework::{Cycle, Decision, Profile};
-use super::plugins::{self, Candidate, ClaimPlan, PodVolumes, volumes_on};
+use super::plugins::{self, Candidate, ClaimPlan, OwnFailure, PodVolumes, volumes_on};
 use super::preemption::{PostFilter, find_stranded_claim, run_post_filter};
+use super::queue::Reported;
 use super::reasons::Reason;
+use super::refusals::{Nomination, Refusal};
 use super::{Scheduler, SchedulerEvent, object_of};
 use kernel::Duration;
 use kernel::out::RecordId;
 use objects::devices::{self, DeviceClaim};
 use objects::event::EventType;
-use objects::{Condition, Kind, Name, Object, Pod, Uid};
+use objects::{Condition, Kind, Name, Object, Pod, Text, Uid};
 use protocol::client::connection::Call;
 use protocol::custom::{MessageKind, ScriptMessage};
 use protocol::event::{Effects, Event};
@@ -35,15 +38,22 @@ use protocol::trace::{Awaited, Note, TraceLevel, What};
 #[derive(Clone, Debug)]
 pub(super) struct Running {
     pod: Arc<PodInfo>,
-    decision: Decision,
-    post_filter: Option<PostFilter>,
-    /// Name of the chosen node and of the nominated one. Node indexes may change before the cycle ends.
-    node: Option<Name>,
-    promised: Option<Name>,
+    outcome: Outcome,
+    /// The number of visited nodes.
+    evaluated: u32,
+    work: Work,
+    has_timed_out: bool,
     explanation: Option<Arc<Explanation>>,
-    /// Volumes for the pod's claims on the chosen node.
-    volumes: PodVolumes,
     devices: Option<Box<DeviceOutcome>>,
+}
+
+#[derive(Clone, Debug)]
+enum Outcome {
+    /// The chosen node, and the volumes for the pod's claims there. Node indexes may change before the cycle ends.
+    Chosen(Name, Box<PodVolumes>),
+    Refused(Arc<Refusal>),
+    /// A user-defined plugin has failed.
+    Failed(Box<OwnFailure>),
 }
 
 /// What a cycle means for the ResourceClaims of its pod.
@@ -59,6 +69,10 @@ enum DeviceOutcome {
 /// The time after which the search for devices ends. Kubernetes: DynamicResourcesFilterTimeoutDefault.
 const FILTER_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The reason and the action of the Event about a failed attempt.
+const FAILED_SCHEDULING: &str = "FailedScheduling";
+const SCHEDULING: &str = "Scheduling";
+
 /// A binding in progress.
 #[derive(Clone, Debug)]
 pub(super) struct Binding {
@@ -68,6 +82,14 @@ pub(super) struct Binding {
     pub(super) cause: RecordId,
 }
 
+impl Running {
+    fn repeat(pod: Arc<PodInfo>, refusal: Arc<Refusal>) -> Self {
+        let Refusal { evaluated, work, .. } = *refusal;
+        let outcome = Outcome::Refused(refusal);
+        Running { pod, outcome, evaluated, work, has_timed_out: false, explanation: None, devices: None }
+    }
+}
+
 impl Scheduler {
     /// Starts a cycle for the next pod, if none is running.
     pub(super) fn begin_cycle(&mut self, setup: &Setup, out: &mut Effects) {
@@ -75,14 +97,20 @@ impl Scheduler {
             return;
         }
         while self.running.is_none() && self.leader.leading() && self.synced() {
+            let agent = self.agent();
             let Some(waiting) = self.queue.pop() else { return };
             let pod = waiting.pod.clone();
-            let uid = waiting.pod.uid;
+            let uid = pod.uid;
+            let attempt = waiting.attempts;
+            // Only an explanation says what has woken the pod.
+            let woken = (setup.trace == TraceLevel::Full).then(|| waiting.woken.clone());
             out.because(waiting.cause);
-            if waiting.has_backed_off {
-                out.note(Note::wait(self.agent(), (Kind::Pod, pod.key.clone()), Awaited::Scheduling, Duration::ZERO));
+            if self.is_traced {
+                if waiting.has_backed_off {
+                    out.note(Note::wait(agent, (Kind::Pod, pod.key.clone()), Awaited::Scheduling, Duration::ZERO));
+                }
+                out.note(Note::about(agent, Kind::Pod, pod.key.clone(), What::Reconcile));
             }
-            out.note(Note::about(self.agent(), Kind::Pod, pod.key.clone(), What::Reconcile));
             if pod.deleting {
                 if let Some(object) = object_of(&self.informers.pods, &pod) {
                     let message = format!("skip schedule deleting pod: {}", pod.key);
@@ -91,20 +119,23 @@ impl Scheduler {
                 self.queue.done(uid);
                 continue;
             }
-            let running = self.run_cycle(pod, (waiting.attempts, waiting.woken), setup);
             let fixed = &setup.profile.scheduler_cycle;
-            let cost = setup.draw(fixed, "kube-scheduler", "cycle", &waiting.pod.key.name, u64::from(waiting.attempts));
-            let has_timed_out = running.decision.find_device_error().is_some_and(|it| it.1.has(Reason::DeviceTimeout));
-            let search = if has_timed_out { FILTER_TIMEOUT } else { Duration::ZERO };
+            let cost = setup.draw(fixed, "kube-scheduler", "cycle", &pod.key.name, u64::from(attempt));
+            let running = match self.refusals.find(&pod, &mut self.cache) {
+                Some(refusal) if woken.is_none() && self.steering.is_none() => Running::repeat(pod, refusal.clone()),
+                _ => self.run_cycle(pod, attempt, woken, setup),
+            };
+            let search = if running.has_timed_out { FILTER_TIMEOUT } else { Duration::ZERO };
             out.after(
-                out.cpu(cost + running.decision.work.takes(fixed.median())) + search,
+                out.cpu(cost + running.work.takes(fixed.median())) + search,
                 Event::Scheduler(self.me(), SchedulerEvent::Decide(uid.into())),
             );
-            self.running = Some(Box::new(running));
+            self.running = Some(running);
         }
     }
 
-    fn run_cycle(&mut self, pod: Arc<PodInfo>, (attempt, woken): (u32, Woken), setup: &Setup) -> Running {
+    /// Explains the decision if it is told what has `woken` the pod.
+    fn run_cycle(&mut self, pod: Arc<PodInfo>, attempt: u32, woken: Option<Woken>, setup: &Setup) -> Running {
         let configuration = self.configuration.clone();
         let fallback;
         let profile = match configuration.profile(&pod.terms().scheduler) {
@@ -114,7 +145,7 @@ impl Scheduler {
                 &fallback
             }
         };
-        let explain = setup.trace == TraceLevel::Full;
+        let explain = woken.is_some();
         let cycle = Cycle { pod: &pod, profile, explain };
         let mut draw = |n| setup.rng("kube-scheduler", "tie", &pod.key.name, 0).below(n);
         let mut decision = match &self.steering {
@@ -125,27 +156,48 @@ impl Scheduler {
         let has_error = decision.failure.is_some() || decision.find_device_error().is_some();
         let post_filter = (decision.chosen.is_none() && decision.nodes > 0 && !has_error)
             .then(|| run_post_filter(&cycle, &mut decision, &mut self.cache, &mut offset, explain));
-        let volumes = decision.chosen.map(|node| volumes_on(&pod, profile, &self.cache, node)).unwrap_or_default();
         let needs_devices = self.cache.devices.are_needed_by(&pod);
         let devices = needs_devices.then(|| self.conclude_devices(&cycle, &decision).map(Box::new)).flatten();
-        let name = |node: u32| self.cache.nodes().get(node).name().clone();
-        let attempt = (profile, attempt, woken);
-        Running {
-            node: decision.chosen.map(name),
-            promised: match &post_filter {
-                Some(PostFilter::Preempt(preemption)) => Some(name(preemption.node)),
-                _ => None,
-            },
-            explanation: explain.then(|| {
-                let mut all = explain::explanation(&decision, post_filter.as_ref(), &pod.spec, &self.cache, attempt);
-                explain::add_device_obstacles(&mut all, &cycle, &decision, &self.cache);
-                Arc::new(all)
-            }),
-            pod,
-            decision,
-            post_filter,
-            volumes,
-            devices,
+        let explanation = woken.map(|woken| {
+            let attempt = (profile, attempt, woken);
+            let mut all = explain::explanation(&decision, post_filter.as_ref(), &pod.spec, &self.cache, attempt);
+            explain::add_device_obstacles(&mut all, &cycle, &decision, &self.cache);
+            Arc::new(all)
+        });
+
+        let outcome = if let Some(node) = decision.chosen {
+            let volumes = volumes_on(&pod, profile, &self.cache, node);
+            Outcome::Chosen(self.cache.nodes().get(node).name().clone(), Box::new(volumes))
+        } else if let Some(failure) = decision.failure.take() {
+            Outcome::Failed(failure)
+        } else {
+            let refusal = Arc::new(self.describe_refusal(&pod, &decision, post_filter));
+            if !explain && devices.is_none() && self.steering.is_none() {
+                self.refusals.remember(&pod, profile, &refusal, &mut self.cache);
+            }
+            Outcome::Refused(refusal)
+        };
+        let evaluated = decision.evaluated() as u32;
+        let has_timed_out = decision.find_device_error().is_some_and(|it| it.1.has(Reason::DeviceTimeout));
+        Running { pod, outcome, evaluated, work: decision.work, has_timed_out, explanation, devices }
+    }
+
+    fn describe_refusal(&self, pod: &PodInfo, decision: &Decision, post_filter: Option<PostFilter>) -> Refusal {
+        let (nomination, text) = match post_filter {
+            Some(PostFilter::Preempt(preemption)) => {
+                let node = self.cache.nodes().get(preemption.node).name().clone();
+                (Nomination::New(node, preemption.victims), String::new())
+            }
+            Some(PostFilter::Refused { hopeless: false, text, .. }) => (Nomination::Kept, text),
+            Some(PostFilter::Refused { text, .. }) => (Nomination::Lost, text),
+            None => (Nomination::Lost, String::new()),
+        };
+        Refusal {
+            message: fit_error(decision, pod.terms(), &text).into(),
+            rejected_by: decision.rejected_by(),
+            nomination,
+            evaluated: decision.evaluated() as u32,
+            work: decision.work,
         }
     }
 
@@ -172,9 +224,22 @@ impl Scheduler {
     /// Ends the cycle and carries out its decision.
     pub(super) fn decided(&mut self, uid: Uid, out: &mut Effects) {
         let Some(mut running) = self.running.take_if(|running| running.pod.uid == uid) else { return };
-        let pod = running.pod.clone();
-        let waits = self.queue.get(uid).is_some();
-        let Some(object) = object_of(&self.informers.pods, &pod).filter(|_| waits) else { return };
+        let Some(waiting) = self.queue.get_mut(uid) else { return };
+        // The pod and its Events stay as they are if this attempt ends like the last one. The limit of requests sees
+        // nothing of it either, so only the trace would.
+        if let Some(reported) = &waiting.reported
+            && let Outcome::Refused(refusal) = &running.outcome
+            && running.devices.is_none()
+            && !matches!(refusal.nomination, Nomination::New(..))
+            && reported.message == refusal.message
+            && self.recorder.continue_series(reported.series, out.now())
+        {
+            self.requeue_refused(&running.pod, refusal, out);
+            return;
+        }
+        waiting.reported = None;
+
+        let Some(object) = object_of(&self.informers.pods, &running.pod) else { return };
         let mut plans = Vec::new();
         match running.devices.take().map(|outcome| *outcome) {
             Some(DeviceOutcome::Error(text)) => return self.retry_after_error(&running, &object, &text, out),
@@ -185,25 +250,20 @@ impl Scheduler {
             Some(DeviceOutcome::Plans(all)) => plans = all,
             None => {}
         }
-        match &running.node {
-            Some(node) => {
-                self.note(&running, Some(node.clone()), "", out);
-                let binding = self.assume(object, pod, node.clone(), out);
+        match running.outcome.clone() {
+            Outcome::Chosen(node, volumes) => {
+                self.note(&running, Some(node.clone()), "".into(), out);
+                let binding = self.assume(object, running.pod, node, out);
                 if plans.is_empty() {
-                    self.bind_with_volumes(binding, running.volumes, out);
+                    self.bind_with_volumes(binding, *volumes, out);
                 } else {
-                    self.bind_devices(binding, plans, running.volumes, out);
+                    self.bind_devices(binding, plans, *volumes, out);
                 }
             }
-            None if running.decision.failure.is_some() => self.errored(*running, object, out),
-            None => {
-                let text = match &running.post_filter {
-                    Some(PostFilter::Refused { text, .. }) => text.as_str(),
-                    _ => "",
-                };
-                let message = fit_error(&running.decision, pod.terms(), text);
-                self.note(&running, None, &message, out);
-                self.unschedulable(*running, object, message, out);
+            Outcome::Failed(failure) => self.errored(&running, *failure, &object, out),
+            Outcome::Refused(refusal) => {
+                self.note(&running, None, refusal.message.clone(), out);
+                self.unschedulable(&running.pod, &refusal, &object, out);
             }
         }
     }
@@ -234,9 +294,8 @@ impl Scheduler {
     }
 
     /// A user-defined plugin failed. This counts as an error of the pod, which is retried after its back-off.
-    fn errored(&mut self, running: Running, object: Arc<Object>, out: &mut Effects) {
-        let failure = running.decision.failure.clone().expect("a cycle with an error has the plugin's failure");
-        self.retry_after_error(&running, &object, &failure.text, out);
+    fn errored(&mut self, running: &Running, failure: OwnFailure, object: &Object, out: &mut Effects) {
+        self.retry_after_error(running, object, &failure.text, out);
         let place = (Name::from(&*failure.mistake.place.file), failure.mistake.place.line);
         if failure.mistake.bug || self.warned.insert(place) {
             let by = format!("scheduler plugin {}", failure.plugin).into();
@@ -246,47 +305,50 @@ impl Scheduler {
     }
 
     fn retry_after_error(&mut self, running: &Running, object: &Object, text: &str, out: &mut Effects) {
-        self.note(running, None, text, out);
+        self.note(running, None, text.into(), out);
         let (queue, ctx) = self.queue(out);
-        queue.rejected(running.pod.uid, Vec::new(), ctx);
+        queue.rejected(running.pod.uid, &[], ctx);
         self.failed_scheduling(object, text, out);
         if let Object::Pod(pod) = object {
-            self.report(pod, "SchedulerError", text.to_owned(), None, out);
+            self.report(pod, "SchedulerError", text.to_owned().into(), None, out);
         }
     }
 
-    fn unschedulable(&mut self, running: Running, object: Arc<Object>, message: String, out: &mut Effects) {
-        let uid = running.pod.uid;
-        let info = running.pod;
-        let nominated = match running.post_filter {
-            Some(PostFilter::Preempt(preemption)) => {
-                let node = running.promised.expect("a preemption names its node");
-                self.preempt(&info, node.clone(), preemption.victims, out);
-                self.cache.nominate(&node, info.clone());
-                Some(Some(node))
-            }
-            Some(PostFilter::Refused { hopeless: false, .. }) => None,
-            // Preemption can't help: the pod loses its nomination.
-            _ => {
-                self.cache.withdraw(uid);
-                info.nominated.is_some().then_some(None)
-            }
-        };
-        let rejected_by = running.decision.rejected_by();
-        let (queue, ctx) = self.queue(out);
-        queue.rejected(uid, rejected_by, ctx);
-        self.failed_scheduling(&object, &message, out);
-        let Object::Pod(pod) = &*object else { return };
-        self.report(pod, "Unschedulable", message, nominated, out);
+    fn unschedulable(&mut self, info: &Arc<PodInfo>, refusal: &Refusal, object: &Object, out: &mut Effects) {
+        let nominated = self.requeue_refused(info, refusal, out);
+        self.failed_scheduling(object, &refusal.message, out);
+        let Object::Pod(pod) = object else { return };
+        let is_news = self.report(pod, "Unschedulable", Text::Shared(refusal.message.clone()), nominated, out);
+
+        if !is_news && !self.is_traced && pod.status.nominated.is_none() {
+            let series = self.recorder.find_series(&object.reference(), FAILED_SCHEDULING.into(), SCHEDULING.into());
+            let waiting = self.queue.get_mut(info.uid).expect("a refused pod waits");
+            waiting.reported = series.map(|series| Reported { message: refusal.message.clone(), series });
+        }
     }
 
-    fn note(&self, running: &Running, node: Option<Name>, message: &str, out: &mut Effects) {
-        let scheduling = Scheduling {
-            node,
-            message: message.into(),
-            evaluated: running.decision.evaluated() as u32,
-            explanation: running.explanation.clone(),
+    /// Returns the nominated node for the pod's status, if that has to change.
+    fn requeue_refused(&mut self, pod: &Arc<PodInfo>, refusal: &Refusal, out: &mut Effects) -> Option<Option<Name>> {
+        let nominated = match &refusal.nomination {
+            Nomination::New(node, victims) => {
+                self.preempt(pod, node.clone(), victims.clone(), out);
+                self.cache.nominate(node, pod.clone());
+                Some(Some(node.clone()))
+            }
+            Nomination::Kept => None,
+            Nomination::Lost => {
+                self.cache.withdraw(pod.uid);
+                pod.nominated.is_some().then_some(None)
+            }
         };
+        let (queue, ctx) = self.queue(out);
+        queue.rejected(pod.uid, &refusal.rejected_by, ctx);
+        nominated
+    }
+
+    fn note(&self, running: &Running, node: Option<Name>, message: Name, out: &mut Effects) {
+        let scheduling =
+            Scheduling { node, message, evaluated: running.evaluated, explanation: running.explanation.clone() };
         let what = What::Schedule(Box::new(scheduling));
         out.note(Note::about(self.agent(), Kind::Pod, running.pod.key.clone(), what));
     }
@@ -299,18 +361,19 @@ impl Scheduler {
         if let Object::Pod(pod) = object {
             self.recorder.set_source(&pod.spec.terms.scheduler, &self.host);
         }
-        self.recorder.record_action(agent, object.reference(), kind, "FailedScheduling", "Scheduling", note, out);
+        self.recorder.record_action(agent, object.reference(), kind, FAILED_SCHEDULING, SCHEDULING, note, out);
     }
 
-    /// Writes the condition PodScheduled=False into the pod's status, unless it is there already.
+    /// Writes the condition PodScheduled=False into the pod's status, unless it is there already. Returns whether it
+    /// has sent a request.
     fn report(
         &mut self,
         pod: &Pod,
         reason: &'static str,
-        message: String,
+        message: Text,
         nominated: Option<Option<Name>>,
         out: &mut Effects,
-    ) {
+    ) -> bool {
         let mut condition = Condition::new("PodScheduled", false, out.wall().whole_second()).because(reason, message);
         condition.observed_generation = pod.meta.generation;
         let news = pod.condition("PodScheduled").is_none_or(|old| {
@@ -319,12 +382,13 @@ impl Scheduler {
         });
         let nominated = nominated.filter(|node| *node != pod.status.nominated);
         if !news && nominated.is_none() {
-            return;
+            return false;
         }
         let condition = news.then(|| Box::new(condition));
         let patch = Patch::PodCondition { uid: pod.meta.uid, condition, nominated };
         let call = Call::patch(Kind::Pod, pod.meta.key(), patch).of(Subresource::Status);
         self.connection.send(self.agent(), call, Duration::ZERO, out);
+        true
     }
 
     /// Handles the reply to a binding.
@@ -364,10 +428,10 @@ impl Scheduler {
             return;
         };
         let (queue, ctx) = self.queue(out);
-        queue.rejected(uid, Vec::new(), ctx);
+        queue.rejected(uid, &[], ctx);
         self.failed_scheduling(&object, &message, out);
         let Object::Pod(pod) = &*object else { return };
         // Clears the nominated node as well.
-        self.report(pod, "SchedulerError", message, Some(None), out);
+        self.report(pod, "SchedulerError", message.into(), Some(None), out);
     }
 }

@@ -13,7 +13,7 @@
 //! nodes.
 
 use super::cache::Cache;
-use super::cache::kept::Results;
+use super::cache::kept::{NodeResults, Results};
 use super::cache::pod_info::PodInfo;
 use super::cost::Work;
 use super::plugins::{self, Candidate, Filter, Halt, OwnFailure};
@@ -74,8 +74,13 @@ impl Cycle<'_> {
     /// random number below n; it is called only when nodes tie and the profile breaks ties randomly.
     pub fn run(&self, cache: &mut Cache, start: &mut usize, draw: &mut dyn FnMut(u64) -> u64) -> Decision {
         let prepared = plugins::prepare(self.pod, self.profile, cache);
+        let need = cache.prepare_need(self.pod);
         let mut kept = std::mem::take(&mut cache.kept);
-        let decision = self.decide(cache, prepared, kept.of(&self.pod.spec, self.profile), start, draw);
+        let results = match need {
+            Some(need) => kept.find(&self.pod.spec, need, self.profile),
+            None => kept.of(&self.pod.spec, self.profile),
+        };
+        let decision = self.decide(cache, prepared, results, start, draw);
         cache.kept = kept;
         decision
     }
@@ -157,7 +162,9 @@ impl Cycle<'_> {
         let wanted = self.profile.wanted(among.len() as u64) as usize;
         decision.feasible.reserve(wanted.min(among.len()));
         let (behind, ahead) = among.split_at(if among.is_empty() { 0 } else { start % among.len() });
-        let local = filters.iter().all(Filter::is_local) && !cache.has_nominations();
+        let keeps_devices = !kept.need.is_empty();
+        let is_kept = |it: &Filter<'_>| it.is_local() || keeps_devices && matches!(it, Filter::DynamicResources(_));
+        let local = filters.iter().all(is_kept) && !cache.has_nominations();
         for &node in ahead.iter().chain(behind) {
             let known = kept.of(&cache.nodes, node);
             if local && let Some(rejection) = known.rejection {
@@ -170,13 +177,18 @@ impl Cycle<'_> {
             }
             if !(local && known.passed) {
                 let Some(candidate) = Candidate::of(&cache.nodes, node) else { continue };
-                if let Err(rejection) = passes(filters, candidate, self.pod, cache) {
+                let result = if keeps_devices && cache.nominated(candidate.node.name()).is_empty() {
+                    passes_with_kept_devices(filters, candidate, known)
+                } else {
+                    passes(filters, candidate, self.pod, cache)
+                };
+                if let Err(rejection) = result {
                     decision.rejected.push((node, rejection));
-                    if local {
-                        known.rejection = Some(rejection);
-                    }
                     if rejection.reasons.ends_cycle() {
                         return decision.feasible.clear();
+                    }
+                    if local {
+                        known.rejection = Some(rejection);
                     }
                     continue;
                 }
@@ -243,6 +255,17 @@ pub(super) fn passes(
         passes_with(promised, filters, candidate, pod)?;
     }
     filters.iter().try_for_each(|filter| filter.filter(candidate))
+}
+
+fn passes_with_kept_devices(
+    filters: &[Filter<'_>],
+    candidate: Candidate<'_>,
+    known: &mut NodeResults,
+) -> Result<(), Rejection> {
+    filters.iter().try_for_each(|filter| match filter {
+        Filter::DynamicResources(plugin) => plugin.filter_once(candidate, &mut known.devices),
+        other => other.filter(candidate),
+    })
 }
 
 #[cold]

@@ -297,15 +297,18 @@ impl Hint<'_> {
     }
 
     fn devices(&self, event: &ClusterEvent) -> bool {
-        let Ok(claims) = self.cache.devices.list_claims(self.pod) else { return false };
-        match event {
-            ClusterEvent::DeviceClaimChanged { key, frees, .. } => {
-                let extended = self.cache.devices.find_extended_claim(self.pod.uid);
-                *frees || claims.into_iter().chain(extended).any(|claim| claim.meta.key() == *key)
-            }
+        let concerns_pod = match event {
+            ClusterEvent::DeviceClaimChanged { key, frees, .. } => *frees || self.has_device_claim(key),
             ClusterEvent::Itself { old, new } => old.device_claims != new.device_claims,
             _ => true,
-        }
+        };
+        concerns_pod && self.cache.devices.list_claims(self.pod).is_ok()
+    }
+
+    fn has_device_claim(&self, key: &Key) -> bool {
+        let mut entries = self.pod.device_claims.iter().flat_map(|all| all.iter());
+        entries.any(|entry| entry.get() == Some(&key.name)) && key.namespace == *self.pod.namespace()
+            || self.cache.devices.find_extended_claim(self.pod.uid).is_some_and(|claim| claim.meta.key() == *key)
     }
 
     fn ports(&self, event: &ClusterEvent) -> bool {

@@ -5,7 +5,7 @@
 //! ones included), `diagnosis` and `explain` (reasons), `config`. This file handles the events of the process:
 //! `watching` updates the cache and the queue, `cycle` decides and binds, `binding_volumes` binds a pod's claims before
 //! the pod, `binding_devices` does so for the `devices` that it has claimed, `victim_deletion` deletes the victims of a
-//! preemption.
+//! preemption, and `refusals` spares a pod the search that has just failed for another.
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/{scheduler,schedule_one,eventhandlers}.go.
 //! Left out, with an error: extenders, permit plugins.
@@ -29,6 +29,7 @@ pub mod pod_info;
 pub mod preemption;
 mod queue;
 pub mod reasons;
+mod refusals;
 mod steering;
 mod verdict;
 mod victim_deletion;
@@ -45,6 +46,7 @@ use self::config::SchedulerConfiguration;
 use self::cycle::{Binding, Running};
 use self::informers::Informers;
 use self::queue::{Context, SchedulingQueue};
+use self::refusals::Refusals;
 pub use self::steering::Steering;
 use self::victim_deletion::{Preempting, VictimDeletion};
 use self::watching_devices::DeviceNeeds;
@@ -85,7 +87,10 @@ pub struct Scheduler {
     placed: Lookup<Uid, Placed>,
     queue: SchedulingQueue,
     /// The running cycle.
-    running: Option<Box<Running>>,
+    running: Option<Running>,
+    refusals: Refusals,
+    /// False if the host drops all trace records, so that a failed attempt need not make any.
+    is_traced: bool,
     /// Position in the node order where the next cycle starts.
     start: usize,
     flush_at: Option<Instant>,
@@ -130,6 +135,8 @@ impl Scheduler {
             placed: Lookup::default(),
             queue: SchedulingQueue::default(),
             running: None,
+            refusals: Refusals::default(),
+            is_traced: true,
             start: 0,
             flush_at: None,
             bindings: BTreeMap::new(),
@@ -151,6 +158,13 @@ impl Scheduler {
     /// Sets the configuration, which applies from the next cycle on.
     pub fn reconfigure(&mut self, configuration: Arc<SchedulerConfiguration>) {
         self.configuration = configuration;
+        self.refusals = Refusals::default();
+    }
+
+    /// Says that nobody reads its trace records. Its requests stay the same.
+    #[doc(hidden)]
+    pub fn disable_trace(&mut self) {
+        self.is_traced = false;
     }
 
     /// Says whether the cluster may have CSINodes. They are not watched before that.
@@ -174,6 +188,7 @@ impl Scheduler {
         match event {
             SchedulerEvent::Start => {
                 self.queue.max_unschedulable = Some(setup.flags.max_unschedulable);
+                self.cache.every_search = setup.flags.every_search;
                 out.note(Note::new(self.agent(), What::Started));
                 let place = u64::from(self.me()) << 56 | out.now().as_nanos();
                 let mut rng = setup.rng("kube-scheduler", "identity", "", place);

@@ -15,7 +15,8 @@ use super::framework::Plugin;
 use super::hints::ClusterEvent;
 use kernel::out::RecordId;
 use kernel::{Duration, Instant, Lookup};
-use objects::Uid;
+use objects::{Name, Uid};
+use protocol::client::recorder::SeriesMark;
 use protocol::flags::MAX_UNSCHEDULABLE;
 
 /// Interval between checks for such pods. – Kubernetes: flushUnschedulablePodsLeftover's period. [s]
@@ -42,12 +43,21 @@ pub(super) struct Waiting {
     pub(super) woken: Woken,
     /// Whether it has waited out a back-off since its last attempt.
     pub(super) has_backed_off: bool,
+    /// What its last attempt has found in its status and Events, if the pod has not changed since.
+    pub(super) reported: Option<Reported>,
     rejected_by: Vec<Plugin>,
     /// The PreEnqueue plugin that holds it back.
     gate: Option<Plugin>,
     place: Place,
     /// The second in which its back-off ends.
     ends: Instant,
+}
+
+/// The message in a pod's condition, and the series of its Events.
+#[derive(Clone, Debug)]
+pub(super) struct Reported {
+    pub(super) message: Name,
+    pub(super) series: SeriesMark,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -72,21 +82,27 @@ pub(super) struct Context<'a> {
 #[derive(Clone, Debug, Default)]
 pub(super) struct SchedulingQueue {
     pods: Lookup<Uid, Waiting>,
+    places: Places,
+    /// Time after which a pod in the pool is tried again without an event; `None`: the default.
+    pub(crate) max_unschedulable: Option<Duration>,
+    /// The pod in the current cycle, and the cluster events since the cycle started.
+    cycle: Option<(Uid, Vec<(ClusterEvent, RecordId)>)>,
+    orders: u64,
+}
+
+/// Where the pods wait. It is apart from the pods, so that moving a pod takes a single look-up.
+#[derive(Clone, Debug, Default)]
+struct Places {
     /// By priority (highest first), then by age.
     active: BTreeSet<Rank>,
     /// By the second in which the back-off ends, then as the active queue.
     backoff: BTreeSet<(Instant, Rank)>,
     /// Pods in back-off after an error; they are never tried early.
     error_backoff: BTreeSet<(Instant, Rank)>,
-    /// Time after which a pod in the pool is tried again without an event; `None`: the default.
-    pub(crate) max_unschedulable: Option<Duration>,
     /// Unschedulable pods by the plugins that rejected them.
     pool: BTreeSet<(Plugin, u64, Uid)>,
-    /// The pod in the current cycle, and the cluster events since the cycle started.
-    cycle: Option<(Uid, Vec<(ClusterEvent, RecordId)>)>,
     /// Pods whose victims are being deleted.
     preempting: BTreeSet<Uid>,
-    orders: u64,
 }
 
 /// Negated priority, time of addition, order of addition.
@@ -99,7 +115,7 @@ impl SchedulingQueue {
             return;
         }
         self.orders += 1;
-        let waiting = Waiting {
+        let mut waiting = Waiting {
             since: ctx.now,
             order: self.orders,
             attempts: 0,
@@ -108,31 +124,32 @@ impl SchedulingQueue {
             cause: ctx.cause,
             has_backed_off: false,
             woken: Woken::Added,
+            reported: None,
             rejected_by: Vec::new(),
             gate: None,
             place: Place::Out,
             ends: Instant::START,
             pod: pod.clone(),
         };
+        self.places.activate(&mut waiting, ctx);
         self.pods.insert(pod.uid, waiting);
-        self.activate(pod.uid, ctx);
     }
 
     /// Updates a pod.
     pub(super) fn update(&mut self, new: Arc<PodInfo>, ctx: Context<'_>) {
         let uid = new.uid;
-        let Some(waiting) = self.pods.get(&uid) else { return self.add(new, ctx) };
-        let old = waiting.pod.clone();
+        let Some(waiting) = self.pods.get_mut(&uid) else { return self.add(new, ctx) };
         let place = waiting.place;
-        self.take_out(uid);
-        self.known_mut(uid).pod = new.clone();
-        self.put(uid, place, ctx);
+        self.places.take_out(waiting);
+        let old = std::mem::replace(&mut waiting.pod, new.clone());
+        waiting.reported = None;
+        self.places.put(waiting, place, ctx);
         if old.counts_like(&new) && old.terms().gates == new.terms().gates {
             return;
         }
         let event = ClusterEvent::Itself { old, new };
         match place {
-            Place::Pool => self.reconsider(uid, &event, ctx),
+            Place::Pool => self.places.reconsider(waiting, &event, &event.concerns(), ctx),
             Place::Out => self.note(&event, ctx.cause),
             _ => {}
         }
@@ -140,12 +157,11 @@ impl SchedulingQueue {
 
     /// Removes a pod that was bound or deleted.
     pub(super) fn remove(&mut self, uid: Uid) {
-        self.take_out(uid);
-        self.pods.swap_remove(&uid);
-        self.preempting.remove(&uid);
-        if self.cycle.as_ref().is_some_and(|(other, _)| *other == uid) {
-            self.cycle = None;
+        if let Some(mut waiting) = self.pods.swap_remove(&uid) {
+            self.places.take_out(&mut waiting);
         }
+        self.places.preempting.remove(&uid);
+        self.done(uid);
     }
 
     /// A pod that is in the queue or in a cycle.
@@ -153,15 +169,19 @@ impl SchedulingQueue {
         self.pods.get(&uid)
     }
 
+    pub(super) fn get_mut(&mut self, uid: Uid) -> Option<&mut Waiting> {
+        self.pods.get_mut(&uid)
+    }
+
     /// Takes the next pod: the first active one, or, if there is none, the first in back-off. It stays known until it
     /// is removed or requeued.
-    pub(super) fn pop(&mut self) -> Option<Waiting> {
-        let (uid, early) = match self.active.first() {
-            Some((.., uid)) => (*uid, false),
-            None => (self.backoff.first()?.1.3, true),
+    pub(super) fn pop(&mut self) -> Option<&Waiting> {
+        let (uid, early) = match self.places.active.pop_first() {
+            Some((.., uid)) => (uid, false),
+            None => (self.places.backoff.pop_first()?.1.3, true),
         };
-        self.take_out(uid);
-        let waiting = self.pods.get_mut(&uid)?;
+        let waiting = &mut self.pods[&uid];
+        waiting.place = Place::Out;
         waiting.attempts += 1;
         waiting.rejected_by.clear();
         waiting.gate = None;
@@ -169,7 +189,7 @@ impl SchedulingQueue {
             waiting.woken = Woken::Early(Box::new(std::mem::replace(&mut waiting.woken, Woken::Added)));
         }
         self.cycle = Some((uid, Vec::new()));
-        Some(waiting.clone())
+        Some(waiting)
     }
 
     /// Ends the cycle of a pod for which a node was found.
@@ -180,7 +200,7 @@ impl SchedulingQueue {
     }
 
     /// Requeues a pod that `plugins` rejected. Empty `plugins` mean an error that doesn't depend on nodes.
-    pub(super) fn rejected(&mut self, uid: Uid, plugins: Vec<Plugin>, ctx: Context<'_>) {
+    pub(super) fn rejected(&mut self, uid: Uid, plugins: &[Plugin], ctx: Context<'_>) {
         let events = match &mut self.cycle {
             Some((other, events)) if *other == uid => std::mem::take(events),
             _ => Vec::new(),
@@ -196,16 +216,16 @@ impl SchedulingQueue {
             waiting.errors += 1;
             waiting.woken = Woken::Error;
             waiting.cause = ctx.cause;
-            return self.requeue(uid, ctx);
+            return self.places.requeue(waiting, ctx);
         }
         waiting.rejections += 1;
         waiting.errors = 0;
-        waiting.rejected_by = plugins;
-        waiting.place = Place::Pool;
-        self.put(uid, Place::Pool, ctx);
+        waiting.rejected_by.clear();
+        waiting.rejected_by.extend(plugins);
+        self.places.put(waiting, Place::Pool, ctx);
         for (event, cause) in events {
-            if self.get(uid).is_some_and(|waiting| waiting.place == Place::Pool) {
-                self.reconsider(uid, &event, Context { cause, ..ctx });
+            if waiting.place == Place::Pool {
+                self.places.reconsider(waiting, &event, &event.concerns(), Context { cause, ..ctx });
             }
         }
     }
@@ -213,23 +233,25 @@ impl SchedulingQueue {
     /// Requeues the unschedulable pods that `event` could help. `up_to`: only pods with at most this priority.
     pub(super) fn handle_event(&mut self, event: &ClusterEvent, up_to: Option<i32>, ctx: Context<'_>) {
         self.note(event, ctx.cause);
-        if self.pool.is_empty() {
+        let pool = &self.places.pool;
+        if pool.is_empty() {
             return;
         }
+        let plugins = event.concerns();
         let mut concerned: Vec<(u64, Uid)> = Vec::new();
-        for plugin in event.concerns() {
+        for &plugin in &plugins {
             let of_plugin = (plugin, 0, Uid(0))..=(plugin, u64::MAX, Uid(u128::MAX));
-            concerned.extend(self.pool.range(of_plugin).map(|(_, order, uid)| (*order, *uid)));
+            concerned.extend(pool.range(of_plugin).map(|(_, order, uid)| (*order, *uid)));
         }
         // User-defined plugins have no queueing hints, so every event may help.
         let own = (Plugin::Own(0), 0, Uid(0))..=(Plugin::Own(u8::MAX), u64::MAX, Uid(u128::MAX));
-        concerned.extend(self.pool.range(own).map(|(_, order, uid)| (*order, *uid)));
+        concerned.extend(pool.range(own).map(|(_, order, uid)| (*order, *uid)));
         concerned.sort_unstable();
         concerned.dedup();
         for (_, uid) in concerned {
-            let low = |waiting: &Waiting| up_to.is_none_or(|priority| waiting.pod.priority() <= priority);
-            if self.get(uid).is_some_and(low) {
-                self.reconsider(uid, event, ctx);
+            let waiting = &mut self.pods[&uid];
+            if up_to.is_none_or(|priority| waiting.pod.priority() <= priority) {
+                self.places.reconsider(waiting, event, &plugins, ctx);
             }
         }
     }
@@ -237,9 +259,9 @@ impl SchedulingQueue {
     /// Sets whether the deletion of the pod's victims is in progress, which holds the pod back.
     pub(super) fn set_preempting(&mut self, uid: Uid, preempting: bool) {
         if preempting {
-            self.preempting.insert(uid)
+            self.places.preempting.insert(uid)
         } else {
-            self.preempting.remove(&uid)
+            self.places.preempting.remove(&uid)
         };
     }
 
@@ -249,8 +271,8 @@ impl SchedulingQueue {
         if matches!(waiting.place, Place::Pool | Place::Backoff | Place::ErrorBackoff) {
             waiting.woken = Woken::Forced;
             waiting.cause = ctx.cause;
-            self.take_out(uid);
-            self.activate(uid, ctx);
+            self.places.take_out(waiting);
+            self.places.activate(waiting, ctx);
         }
     }
 
@@ -259,25 +281,23 @@ impl SchedulingQueue {
         let second = ctx.now.as_nanos() / WINDOW * WINDOW;
         let over = |ends: &Instant| ends.as_nanos() < second;
         for errors in [false, true] {
-            let queue = if errors { &self.error_backoff } else { &self.backoff };
+            let queue = if errors { &self.places.error_backoff } else { &self.places.backoff };
             let over: Vec<Uid> = queue.iter().take_while(|(ends, _)| over(ends)).map(|(_, rank)| rank.3).collect();
             for uid in over {
-                self.known_mut(uid).has_backed_off = true;
-                self.take_out(uid);
-                self.put(uid, Place::Active, ctx);
+                let waiting = &mut self.pods[&uid];
+                waiting.has_backed_off = true;
+                self.places.take_out(waiting);
+                self.places.put(waiting, Place::Active, ctx);
             }
         }
         if ctx.now.as_nanos().is_multiple_of(POOL_CHECK_INTERVAL * WINDOW) {
-            let late = |waiting: &Waiting| {
-                waiting.place == Place::Pool
-                    && waiting.gate.is_none()
-                    && ctx.now.since(waiting.since) > self.max_unschedulable.unwrap_or(MAX_UNSCHEDULABLE)
-            };
-            let overdue: BTreeSet<Uid> = self.pods.iter().filter(|(_, w)| late(w)).map(|(uid, _)| *uid).collect();
-            for uid in overdue {
-                self.known_mut(uid).woken = Woken::TimedOut;
-                self.take_out(uid);
-                self.requeue(uid, ctx);
+            let longest = self.max_unschedulable.unwrap_or(MAX_UNSCHEDULABLE);
+            for waiting in self.pods.values_mut() {
+                if waiting.place == Place::Pool && waiting.gate.is_none() && ctx.now.since(waiting.since) > longest {
+                    waiting.woken = Woken::TimedOut;
+                    self.places.take_out(waiting);
+                    self.places.requeue(waiting, ctx);
+                }
             }
         }
     }
@@ -285,10 +305,11 @@ impl SchedulingQueue {
     /// When [`SchedulingQueue::flush`] next has work to do.
     pub(super) fn next_flush(&self, now: Instant) -> Option<Instant> {
         let over = |(ends, _): &(Instant, Rank)| Instant::from_nanos(ends.as_nanos() + WINDOW);
-        let backoffs = [self.backoff.first().map(over), self.error_backoff.first().map(over)];
+        let Places { backoff, error_backoff, pool, .. } = &self.places;
+        let backoffs = [backoff.first().map(over), error_backoff.first().map(over)];
         // The unschedulable pool is checked every 30 s.
         let period = POOL_CHECK_INTERVAL * WINDOW;
-        let pool_check = (!self.pool.is_empty()).then(|| Instant::from_nanos((now.as_nanos() / period + 1) * period));
+        let pool_check = (!pool.is_empty()).then(|| Instant::from_nanos((now.as_nanos() / period + 1) * period));
         backoffs.into_iter().chain([pool_check]).flatten().min()
     }
 
@@ -298,7 +319,8 @@ impl SchedulingQueue {
             let waiting = |w: &&Waiting| w.place == Place::Pool && w.gate.is_some() == gated;
             self.pods.values().filter(waiting).count()
         };
-        [self.active.len(), self.backoff.len() + self.error_backoff.len(), pool(false), pool(true)]
+        let Places { active, backoff, error_backoff, .. } = &self.places;
+        [active.len(), backoff.len() + error_backoff.len(), pool(false), pool(true)]
     }
 
     /// Records an event that occurs during a cycle.
@@ -307,10 +329,12 @@ impl SchedulingQueue {
             events.push((event.clone(), cause));
         }
     }
+}
 
-    /// Requeues an unschedulable pod if the event might help one of the plugins that rejected it.
-    fn reconsider(&mut self, uid: Uid, event: &ClusterEvent, ctx: Context<'_>) {
-        let waiting = self.known(uid);
+impl Places {
+    /// Requeues an unschedulable pod if the event might help one of the plugins that rejected it. `concerned` are the
+    /// plugins that have registered for the event.
+    fn reconsider(&mut self, waiting: &mut Waiting, event: &ClusterEvent, concerned: &[Plugin], ctx: Context<'_>) {
         let Some((_, profile)) = ctx.configuration.profile(&waiting.pod.terms().scheduler) else { return };
         let gate = waiting.gate;
         let opened = match (gate, event) {
@@ -326,7 +350,6 @@ impl SchedulingQueue {
         if !opened {
             return;
         }
-        let concerned = event.concerns();
         let helps = |plugin: &&Plugin| {
             (concerned.contains(plugin) || matches!(plugin, Plugin::Own(_)))
                 && event.helps(**plugin, &waiting.pod, profile, ctx.cache)
@@ -336,32 +359,27 @@ impl SchedulingQueue {
             None if gate == Some(Plugin::SchedulingGates) => Woken::Ungated,
             None => return,
         };
-        self.take_out(uid);
-        let waiting = self.known_mut(uid);
+        self.take_out(waiting);
         waiting.woken = woken;
         waiting.cause = ctx.cause;
-        self.requeue(uid, ctx);
+        self.requeue(waiting, ctx);
     }
 
     /// Puts a pod into back-off, or into the active queue if it has none.
-    fn requeue(&mut self, uid: Uid, ctx: Context<'_>) {
-        let waiting = self.known(uid);
+    fn requeue(&mut self, waiting: &mut Waiting, ctx: Context<'_>) {
         let second = ctx.now.as_nanos() / WINDOW * WINDOW;
-        match self.held(waiting, ctx) {
-            Some(_) => self.activate(uid, ctx),
-            None if ends(waiting, ctx.configuration).is_some_and(|ends| ends.as_nanos() >= second) => {
-                let error = waiting.rejected_by.is_empty();
-                self.put(uid, if error { Place::ErrorBackoff } else { Place::Backoff }, ctx);
-            }
-            None => self.activate(uid, ctx),
+        let backs_off = ends(waiting, ctx.configuration).is_some_and(|ends| ends.as_nanos() >= second);
+        if backs_off && self.held(waiting, ctx).is_none() {
+            let error = waiting.rejected_by.is_empty();
+            self.put(waiting, if error { Place::ErrorBackoff } else { Place::Backoff }, ctx);
+        } else {
+            self.activate(waiting, ctx);
         }
     }
 
     /// Puts a pod into the active queue, unless a PreEnqueue plugin holds it back.
-    fn activate(&mut self, uid: Uid, ctx: Context<'_>) {
-        let gate = self.held(self.known(uid), ctx);
-
-        let waiting = self.known_mut(uid);
+    fn activate(&mut self, waiting: &mut Waiting, ctx: Context<'_>) {
+        let gate = self.held(waiting, ctx);
         waiting.gate = gate;
         if let Some(gate) = gate
             && !waiting.rejected_by.contains(&gate)
@@ -369,7 +387,7 @@ impl SchedulingQueue {
             waiting.rejected_by.push(gate);
         }
 
-        self.put(uid, if gate.is_some() { Place::Pool } else { Place::Active }, ctx);
+        self.put(waiting, if gate.is_some() { Place::Pool } else { Place::Active }, ctx);
     }
 
     /// PreEnqueue: the plugin that holds the pod back.
@@ -387,21 +405,8 @@ impl SchedulingQueue {
         self.preempting.contains(&waiting.pod.uid).then_some(Plugin::DefaultPreemption)
     }
 
-    /// A pod that must be in the queue or in a cycle.
-    #[track_caller]
-    fn known(&self, uid: Uid) -> &Waiting {
-        let Some(waiting) = self.pods.get(&uid) else { panic!("pod {uid} is not in the scheduling queue") };
-        waiting
-    }
-
-    #[track_caller]
-    fn known_mut(&mut self, uid: Uid) -> &mut Waiting {
-        let Some(waiting) = self.pods.get_mut(&uid) else { panic!("pod {uid} is not in the scheduling queue") };
-        waiting
-    }
-
-    fn put(&mut self, uid: Uid, place: Place, ctx: Context<'_>) {
-        let Some(waiting) = self.pods.get_mut(&uid) else { return };
+    fn put(&mut self, waiting: &mut Waiting, place: Place, ctx: Context<'_>) {
+        let uid = waiting.pod.uid;
         waiting.place = place;
         let rank = rank(waiting);
         let ends = ends(waiting, ctx.configuration).unwrap_or(ctx.now);
@@ -421,8 +426,8 @@ impl SchedulingQueue {
         assert!(is_new, "{} is put into {place:?} twice", waiting.pod.key);
     }
 
-    fn take_out(&mut self, uid: Uid) {
-        let Some(waiting) = self.pods.get_mut(&uid) else { return };
+    fn take_out(&mut self, waiting: &mut Waiting) {
+        let uid = waiting.pod.uid;
         let rank = rank(waiting);
         let place = std::mem::replace(&mut waiting.place, Place::Out);
 

@@ -8,7 +8,6 @@ use protocol::client::informer::Change;
 use protocol::event::Effects;
 
 use super::Scheduler;
-use super::cache::kept::KeptResults;
 use super::cache::pod_info::PodInfo;
 use super::hints::ClusterEvent;
 
@@ -20,6 +19,7 @@ pub(super) struct DeviceNeeds {
     /// Whether a pod has waited with `resourceClaims`, or with an extended resource.
     has_claims: bool,
     has_extended_resources: bool,
+    is_watching: bool,
 }
 
 impl DeviceNeeds {
@@ -41,9 +41,10 @@ impl Scheduler {
     #[inline]
     pub(super) fn watch_devices(&mut self, out: &mut Effects) {
         let needs = self.device_needs;
-        if !(needs.has_claims || needs.has_classes && needs.has_extended_resources) {
+        if needs.is_watching || !(needs.has_claims || needs.has_classes && needs.has_extended_resources) {
             return;
         }
+        self.device_needs.is_watching = true;
         let agent = self.agent();
         for kind in [Kind::DEVICE_CLASS, Kind::RESOURCE_SLICE, Kind::ResourceClaim] {
             if let Some(informer) = self.informers.add(kind) {
@@ -67,8 +68,6 @@ impl Scheduler {
 
     pub(super) fn handle_device_class(&mut self, change: &Change, out: &mut Effects) {
         self.cache.devices_mut().set_class(&change.object().meta().name, change.new.as_deref());
-        // Whether a node has room for an extended resource depends on the classes.
-        self.cache.kept = KeptResults::default();
         if change.new.is_some() {
             self.handle_event(&ClusterEvent::DeviceClassChanged { added: change.old.is_none() }, None, out);
         }

@@ -69,6 +69,14 @@ pub enum Verdict {
     RetryAfter(Duration),
 }
 
+/// Finds a series of events again without its key, until ended series are next dropped.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct SeriesMark {
+    sweep: Instant,
+    place: usize,
+}
+
 /// A queued event with its trace record.
 #[derive(Clone, Debug)]
 struct QueuedEvent {
@@ -168,6 +176,25 @@ impl Recorder {
             instance: self.host.clone(),
         };
         self.queue.push_back(QueuedEvent { event: Box::new(event), stamp, reason, cause });
+    }
+
+    /// The series of the warnings with this reason and action about one version of an object.
+    #[doc(hidden)]
+    pub fn find_series(&self, regarding: &ObjectReference, reason: Text, action: Text) -> Option<SeriesMark> {
+        let key = SeriesKey::new(regarding, EventType::Warning, reason, Some(Box::new(action)));
+        Some(SeriesMark { sweep: self.series.sweep, place: self.series.events.get_index_of(&key)? })
+    }
+
+    /// Counts one more event of a series, without a trace record. False if the event needs more: the caller records it.
+    #[doc(hidden)]
+    pub fn continue_series(&mut self, mark: SeriesMark, now: Instant) -> bool {
+        let is_valid = mark.sweep == self.series.sweep && now.since(mark.sweep) < SERIES_QUIET;
+        if !is_valid || !self.is_idle() || self.series.events[mark.place].count < 2 {
+            return false;
+        }
+        self.stamp(now);
+        Arc::make_mut(&mut self.series).events[mark.place].count_event(now);
+        true
     }
 
     /// Sends queued events after `work`; the older generation sends one at a time.
@@ -288,9 +315,9 @@ struct About {
 }
 
 impl About {
-    fn of(event: &EventObject) -> Self {
-        let ObjectReference { kind, namespace, name, uid, .. } = &event.regarding;
-        About { kind: *kind, namespace: namespace.clone(), name: name.clone(), uid: *uid, event: event.kind }
+    fn of(regarding: &ObjectReference, event: EventType) -> Self {
+        let ObjectReference { kind, namespace, name, uid, .. } = regarding;
+        About { kind: *kind, namespace: namespace.clone(), name: name.clone(), uid: *uid, event }
     }
 }
 
@@ -311,12 +338,27 @@ struct SeriesKey {
     action: Option<Box<Text>>,
 }
 
+impl SeriesKey {
+    fn new(regarding: &ObjectReference, kind: EventType, reason: Text, action: Option<Box<Text>>) -> Self {
+        let about = About::of(regarding, kind);
+        let field_path = regarding.field_path.clone();
+        SeriesKey { about, resource_version: regarding.resource_version, field_path, reason, action }
+    }
+}
+
 #[derive(Clone, Debug)]
 struct Repeated {
     name: Name,
     message: Name,
     count: i32,
     last: Instant,
+}
+
+impl Repeated {
+    fn count_event(&mut self, now: Instant) {
+        self.count = if self.count == 0 { 2 } else { self.count.saturating_add(1) };
+        self.last = now;
+    }
 }
 
 impl Series {
@@ -326,17 +368,9 @@ impl Series {
             self.sweep = now;
             self.events.retain(|_, repeated| now.since(repeated.last) < SERIES_QUIET);
         }
-        let regarding = &event.regarding;
-        let key = SeriesKey {
-            about: About::of(&event),
-            resource_version: regarding.resource_version,
-            field_path: regarding.field_path.clone(),
-            reason: reason.clone(),
-            action: event.action.clone(),
-        };
+        let key = SeriesKey::new(&event.regarding, event.kind, reason, event.action.clone());
         if let Some(repeated) = self.events.get_mut(&key) {
-            repeated.count = if repeated.count == 0 { 2 } else { repeated.count.saturating_add(1) };
-            repeated.last = now;
+            repeated.count_event(now);
             event.meta.name = repeated.name.clone();
             event.message = repeated.message.clone();
             event.count = repeated.count;

@@ -1,14 +1,17 @@
 //! Results of plugins that are kept between cycles.
 //!
 //! The filters and scores for resources and taints depend only on the node, and on the pod's requests and tolerations.
-//! Between two pods of a template one node changes, of the hundreds that a cycle visits. Upstream evaluates them all
-//! again; the results are the same.
+//! The filter for devices also depends on the node's devices, and on what the pod's claims ask for. Between two pods of
+//! a template one node changes, of the hundreds that a cycle visits. Upstream evaluates them all again; the results are
+//! the same.
 
 use std::sync::Arc;
 
 use super::nodes::Nodes;
 use crate::config::{Balanced, FitArgs};
+use crate::devices::needs::Need;
 use crate::profile::{Plugin, Profile};
+use crate::reasons::Reason;
 use crate::verdict::Rejection;
 use objects::PodSpec;
 
@@ -19,10 +22,12 @@ pub struct KeptResults(Vec<Results>);
 /// Number of different pods whose results are kept.
 const KEPT: usize = 32;
 
-/// The results for pods with the same requests and tolerations, under the same configuration.
+/// The results for pods with the same requests, tolerations and need of devices, under the same configuration.
 #[derive(Clone, Debug)]
 pub struct Results {
     spec: Arc<PodSpec>,
+    /// If it is empty, nothing is kept about devices.
+    pub(crate) need: Need,
     profile: (Vec<Plugin>, FitArgs, Balanced),
     /// By node index.
     nodes: Vec<NodeResults>,
@@ -32,21 +37,29 @@ pub struct Results {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NodeResults {
     generation: u64,
-    /// Whether it has passed the filters that are [local](super::super::plugins::Filter::is_local).
+    /// Whether it has passed the filters that are [local](super::super::plugins::Filter::is_local), and that for
+    /// the need of devices.
     pub passed: bool,
     /// The first of these filters that has rejected it.
     pub(crate) rejection: Option<Rejection>,
+    /// Of the search for devices alone, for pods that have further filters.
+    pub(crate) devices: Option<Result<(), Reason>>,
     /// Of TaintToleration, NodeResourcesFit and NodeResourcesBalancedAllocation.
     pub scores: [Option<u8>; 3],
 }
 
 impl KeptResults {
     pub fn of(&mut self, spec: &Arc<PodSpec>, profile: &Profile) -> &mut Results {
+        self.find(spec, Need::default(), profile)
+    }
+
+    pub(crate) fn find(&mut self, spec: &Arc<PodSpec>, need: Need, profile: &Profile) -> &mut Results {
         let filters = &profile.filters;
         let fit = &profile.args.fit;
         let balanced = &profile.args.balanced;
-        let same = |Results { spec: other, profile, .. }: &Results| {
+        let same = |Results { spec: other, need: other_need, profile, .. }: &Results| {
             (&other.terms.requests, &other.terms.tolerations) == (&spec.terms.requests, &spec.terms.tolerations)
+                && *other_need == need
                 && (&profile.0, &profile.1, &profile.2) == (filters, fit, balanced)
         };
         match self.0.iter().position(same) {
@@ -54,7 +67,7 @@ impl KeptResults {
             None => {
                 let profile = (filters.clone(), fit.clone(), balanced.clone());
                 self.0.truncate(KEPT - 1);
-                self.0.insert(0, Results { spec: spec.clone(), profile, nodes: Vec::new() });
+                self.0.insert(0, Results { spec: spec.clone(), need, profile, nodes: Vec::new() });
             }
         }
         &mut self.0[0]

@@ -28,6 +28,7 @@ use self::pod_sets::{Namespaces, PodQuery, PodSets, QueryTerm};
 use self::topology::Topologies;
 use self::volumes::Volumes;
 use crate::devices::Devices;
+use crate::devices::needs::Need;
 pub use crate::pod_info;
 use crate::pod_info::PodInfo;
 use objects::Key;
@@ -44,6 +45,8 @@ pub struct Cache {
     pub(super) sets: PodSets,
     pub(super) carriers: Carriers,
     pub(super) kept: KeptResults,
+    /// Turns off the short cuts for pods that ask for the same.
+    pub(super) every_search: bool,
     /// Labels of the namespaces.
     pub(super) namespaces: BTreeMap<Name, Arc<Labels>>,
     /// Selectors of the Services and controllers that own pods.
@@ -103,6 +106,24 @@ impl Cache {
     #[doc(hidden)]
     pub fn devices_mut(&mut self) -> &mut Devices {
         Arc::make_mut(&mut self.devices)
+    }
+
+    /// Begins the use of kept results for a pod: each node whose devices have changed now counts as changed.
+    #[inline]
+    pub(super) fn prepare_need(&mut self, pod: &PodInfo) -> Option<Need> {
+        if !self.devices.changed_nodes.is_empty() {
+            self.apply_device_changes();
+        }
+        if self.every_search { None } else { Need::of(pod, &self.devices) }
+    }
+
+    fn apply_device_changes(&mut self) {
+        for name in std::mem::take(&mut self.devices_mut().changed_nodes) {
+            let all = if name.is_empty() { 0..self.nodes.slots().len() as u32 } else { 0..0 };
+            for index in all.chain(self.nodes.index(&name)) {
+                self.nodes.change(index);
+            }
+        }
     }
 
     pub fn nodes(&self) -> &Nodes {

@@ -21,6 +21,8 @@ pub struct Nodes {
     slots: Vec<NodeInfo>,
     /// Number of changes of each slot. Apart from the slots, so that unchanged ones need not be read.
     generations: Vec<u64>,
+    /// Their sum.
+    changes: u64,
     free: Vec<u32>,
     by_name: Lookup<Name, u32>,
     /// Zones in order of first appearance, with their nodes by age.
@@ -192,12 +194,18 @@ impl Nodes {
         index
     }
 
-    /// Rises with each change of a node or its pods.
+    /// Rises with each change of a node, its pods or its devices.
     pub(super) fn generation(&self, index: u32) -> u64 {
         self.generations[index as usize]
     }
 
-    fn change(&mut self, index: u32) -> &mut NodeInfo {
+    /// Rises with each change of any node.
+    pub(crate) fn count_changes(&self) -> u64 {
+        self.changes
+    }
+
+    pub(super) fn change(&mut self, index: u32) -> &mut NodeInfo {
+        self.changes += 1;
         self.generations[index as usize] += 1;
         &mut self.slots[index as usize]
     }

@@ -2,7 +2,8 @@
 //!
 //! Reading order: this file (the cache), `pools` (the devices that a node reaches), `wishes` (what a request asks of
 //! one device), `allocator` (the search), `results` (what is written into a claim), `obstacles` (why a search has
-//! failed), `extended` (the claim for extended resources), `cards` (how much of a class is in use).
+//! failed), `extended` (the claim for extended resources), `cards` (how much of a class is in use), `needs` (which pods
+//! ask for the same).
 //!
 //! Models: kubernetes v1.36.2 pkg/scheduler/framework/plugins/dynamicresources/{dra_manager,allocateddevices}.go,
 //! staging/src/k8s.io/dynamic-resource-allocation/deviceclass/extendedresourcecache.
@@ -13,6 +14,7 @@ pub(crate) mod allocator;
 mod cards;
 mod constraints;
 pub(crate) mod extended;
+pub(crate) mod needs;
 pub(crate) mod obstacles;
 mod pools;
 mod results;
@@ -22,11 +24,11 @@ mod wishes;
 mod tests;
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::api::resource::v1 as api;
-use kernel::Instant;
+use kernel::{Instant, Lookup};
 use objects::devices::{self, ClaimName, DeviceClaim, DeviceId, EXTENDED_CLAIM};
 use objects::quantity::Quantity;
 use objects::{Key, Name, Object, Uid};
@@ -44,12 +46,14 @@ const CLASS_PREFIX: &str = "deviceclass.resource.kubernetes.io/";
 pub struct Devices {
     classes: BTreeMap<Name, Arc<Class>>,
     slices: Slices,
-    claims: BTreeMap<Key, DeviceClaim>,
+    claims: Lookup<Key, DeviceClaim>,
     /// The claims for extended resources, by their pod.
     extended: BTreeMap<Uid, Key>,
     /// Allocations that the cached claims do not have yet, by the claim.
     pending: BTreeMap<Uid, Pending>,
     used: BTreeMap<DeviceId, Use>,
+    /// The nodes on which a search may end otherwise than when this was last emptied. An empty name stands for all.
+    pub(crate) changed_nodes: BTreeSet<Name>,
 }
 
 #[derive(Debug)]
@@ -103,6 +107,7 @@ fn read_quantity(text: &str) -> Quantity {
 impl Devices {
     /// `None` removes the class.
     pub fn set_class(&mut self, name: &Name, object: Option<&Object>) {
+        self.changed_nodes.insert("".into());
         self.classes.remove(name);
         if let Some(object) = object
             && let Some(spec) = devices::read_class(object)
@@ -114,6 +119,7 @@ impl Devices {
 
     /// `None` removes the slice.
     pub fn set_slice(&mut self, name: &Name, object: Option<&Object>) {
+        self.changed_nodes.insert("".into());
         self.slices.remove(name);
         if let Some(object) = object
             && let Some(spec) = devices::read_slice(object)
@@ -125,6 +131,7 @@ impl Devices {
 
     /// Replaces the slices that belong to a node alone.
     pub(crate) fn set_slices_of_node(&mut self, node: &str, slices: Vec<(Name, api::ResourceSliceSpec)>) {
+        self.changed_nodes.insert("".into());
         self.slices.remove_of_node(node);
         for (name, spec) in slices {
             self.slices.insert(Slice::new(name, spec, None));
@@ -155,7 +162,7 @@ impl Devices {
     /// `None` removes the claim. Returns whether devices have become free.
     pub fn set_claim(&mut self, key: &Key, claim: Option<&DeviceClaim>) -> bool {
         let mut was_allocated = false;
-        if let Some(old) = self.claims.remove(key) {
+        if let Some(old) = self.claims.swap_remove(key) {
             if let Some(allocation) = devices::find_allocation(&old) {
                 self.count_use(allocation, -1);
                 was_allocated = true;
@@ -215,6 +222,12 @@ impl Devices {
     fn count_use(&mut self, allocation: &api::AllocationResult, times: i64) {
         for result in devices::list_results(allocation).iter().filter(|result| result.admin_access != Some(true)) {
             let id = DeviceId::of_result(result);
+            // The devices of a pool may share counters.
+            for node in self.slices.list_nodes_of(&(id.driver.clone(), id.pool.clone())) {
+                if !self.changed_nodes.contains(node) {
+                    self.changed_nodes.insert(node.into());
+                }
+            }
             let used = self.used.entry(id.clone()).or_default();
             if result.share_id.is_some() {
                 used.shares += times;
@@ -239,7 +252,7 @@ impl Devices {
                 return Err(Unready::NotCreated(pod.key.clone()));
             }
             let Some(name) = entry.get() else { continue };
-            let key = Key::new(pod.namespace(), name);
+            let key = Key { namespace: pod.namespace().clone(), name: name.clone() };
             let claim = self.claims.get(&key).ok_or_else(|| Unready::Missing(name.clone()))?;
             if claim.meta.deleting() {
                 return Err(Unready::Deleting(name.clone()));

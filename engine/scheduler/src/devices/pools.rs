@@ -160,6 +160,11 @@ impl Slices {
         self.by_node.contains_key(node)
     }
 
+    /// The node of each slice of a pool; an empty name if several may reach the slice.
+    pub fn list_nodes_of(&self, pool: &PoolId) -> impl Iterator<Item = &str> {
+        self.by_pool.get(pool).into_iter().flatten().map(|name| self.by_name[name].node())
+    }
+
     /// Those that belong to no single node.
     pub fn select_shared(&self) -> Slices {
         let mut shared = Slices::default();

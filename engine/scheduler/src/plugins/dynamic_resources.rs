@@ -116,15 +116,28 @@ impl DynamicResources {
     }
 
     pub(crate) fn filter(&self, candidate: Candidate<'_>) -> Result<(), Rejection> {
-        let reason = match self.plan(candidate) {
+        self.filter_once(candidate, &mut None)
+    }
+
+    /// Searches only if the result is not `known`, and leaves it there.
+    pub(crate) fn filter_once(
+        &self,
+        candidate: Candidate<'_>,
+        known: &mut Option<Result<(), Reason>>,
+    ) -> Result<(), Rejection> {
+        let result = *known.get_or_insert_with(|| self.search(candidate));
+        result.or_else(|reason| unresolvable_unless(false, Plugin::DynamicResources, reason))
+    }
+
+    fn search(&self, candidate: Candidate<'_>) -> Result<(), Reason> {
+        Err(match self.plan(candidate) {
             Err(Failure::NoDevices) => Reason::Devices,
             Err(Failure::InvalidPool) => Reason::InvalidPools,
             Err(Failure::TimedOut) => Reason::DeviceTimeout,
             Err(Failure::Error(_)) => Reason::DeviceError,
             Ok(_) if self.claims.iter().any(|claim| is_out_of_reach(claim, candidate)) => Reason::ClaimElsewhere,
             Ok(_) => return Ok(()),
-        };
-        unresolvable_unless(false, Plugin::DynamicResources, reason)
+        })
     }
 
     /// What the scheduler's own message does not say about a rejected node.

@@ -32,7 +32,7 @@ impl Rig {
     }
 
     fn reject(&mut self, ms: u64, uid: u128, plugins: &[Plugin]) {
-        self.at(ms, 1, |queue, ctx| queue.rejected(Uid(uid), plugins.to_vec(), ctx));
+        self.at(ms, 1, |queue, ctx| queue.rejected(Uid(uid), plugins, ctx));
     }
 
     fn handle_event(&mut self, ms: u64, cause: u64, event: ClusterEvent) {

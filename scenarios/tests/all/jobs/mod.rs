@@ -1,6 +1,7 @@
 //! Jobs from a CSV file, the measures over time, and the scheduler alone.
 
 mod policies;
+mod short_cuts;
 mod submission;
 mod tables;
 

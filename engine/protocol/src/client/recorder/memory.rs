@@ -66,7 +66,7 @@ impl Memory {
         let QueuedEvent { mut event, mut stamp, reason, .. } = queued;
         let words = Words { reason, message: event.message.clone(), field_path: event.regarding.field_path.clone() };
         let words = WORDS.with(|recent| recent.get_or(&words, &words, || Arc::new(words.clone())));
-        let remembered = self.remembered(About::of(&event));
+        let remembered = self.remembered(About::of(&event.regarding, event.kind));
         let is_aggregated = remembered.aggregates(&words, now, stamp);
         if is_aggregated {
             stamp = unix(now);

@@ -37,7 +37,7 @@ impl Session {
             if interrupted() {
                 return;
             }
-            if !to_change && self.run_cluster(at, interrupted) {
+            if !to_change && (self.run_cluster(at, interrupted) || super::batch::run_alone(self, at, interrupted)) {
                 continue;
             }
             if !self.step() {

@@ -28,6 +28,7 @@ use wavetank_engine::scripted::ScriptError;
 
 use self::admission::{Admission, Policy};
 use self::alone::SchedulerAlone;
+pub(super) use self::alone::run_alone;
 use self::objects::Maker;
 use self::submission::Submission;
 use self::template::Template;

@@ -25,8 +25,10 @@ use wavetank_engine::objects::{Key, Kind, Object, Uid};
 use wavetank_engine::trace::Note;
 
 use self::jobs::RunningJob;
+use super::take_ended_jobs;
 use crate::allocation::Meter;
 use crate::duration::Nanos;
+use crate::session::Session;
 
 #[derive(Clone)]
 pub(in crate::session) struct SchedulerAlone {
@@ -65,12 +67,36 @@ enum Due {
     Replacement(Key),
 }
 
+/// Handles the scheduler's events up to `until`, or until a file has something to do. Returns whether there was one.
+///
+/// A long queue has hundreds of events between two arrivals, and need not ask the files after each.
+pub(in crate::session) fn run_alone(session: &mut Session, until: Nanos, interrupted: &dyn Fn() -> bool) -> bool {
+    let until = session.batch.find_next_step().map_or(until, |(at, _)| at.min(until));
+    let Some(alone) = &mut session.batch.alone else { return false };
+    let meter = &mut session.observer.meter;
+    let handled = alone.handled;
+    while alone.find_next_event().is_some_and(|at| at <= until)
+        && meter.ended_jobs().is_empty()
+        && !interrupted()
+        && session.watchdog.interrupt.signal().is_none()
+    {
+        alone.handle_next_event(&session.world, meter);
+    }
+
+    let has_handled = alone.handled > handled;
+    take_ended_jobs(session);
+    has_handled
+}
+
 impl SchedulerAlone {
     pub fn new(world: &World, zero: Instant) -> Self {
         let mut spec = world.setup().schedulers[0].clone();
         let configuration = spec.configuration.clone();
         Arc::make_mut(&mut spec.configuration).election.elects = false;
         let mut scheduler = Scheduler::new(0, &spec, world.setup());
+        if !world.setup().flags.every_search {
+            scheduler.disable_trace();
+        }
         scheduler.set_has_device_classes(!world.objects(Kind::DEVICE_CLASS).is_empty());
 
         let mut alone = SchedulerAlone {
