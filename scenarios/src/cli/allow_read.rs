@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use diagnostics::PathText;
 use host_files::RealDisk;
 use host_files::program::Program;
 
@@ -37,7 +38,7 @@ impl AllowRead {
         self.allow_run.iter().copied().for_each(RealDisk::allow_program);
 
         let allow =
-            |path: &PathBuf| RealDisk::allow(path).map_err(|why| format!("--allow-read {}: {why}", path.display()));
+            |path: &PathBuf| RealDisk::allow(path).map_err(|why| format!("--allow-read {}: {why}", path.to_text()));
         Ok(self.allow_read.iter().try_for_each(allow)?)
     }
 }

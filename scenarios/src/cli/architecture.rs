@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
 use artifacts::writer::{self, Batch};
+use diagnostics::PathText;
 use figures::chart_request::{Request, is_numbered};
 use figures::film_request::{self, ARCHITECTURE, Output};
 use wavetank_reports::Theme;
@@ -52,7 +53,7 @@ pub(super) fn write(request: &Request, run: &Stored, theme: &Theme, files: &File
 
         for (file, path) in written.iter().enumerate() {
             let sentence = if files.has_frames { format!("  {}", film.sentences()[file]) } else { String::new() };
-            text += &format!("written       {}{sentence}\n", path.display());
+            text += &format!("written       {}{sentence}\n", path.to_text());
         }
         output.find_missing_glyphs(&film, &mut missing);
         if files.has_frames {
@@ -70,7 +71,7 @@ pub(super) fn warn_of_stale(pattern: &str, written: &[PathBuf]) {
     let frames = names.filter(|name| is_numbered(pattern, &name.to_string_lossy()));
     let stale: BTreeSet<PathBuf> =
         frames.map(|name| written[0].with_file_name(name)).filter(|path| !written.contains(path)).collect();
-    let Some(first) = stale.first().map(|path| path.display()) else { return };
+    let Some(first) = stale.first().map(|path| path.to_text()) else { return };
     write_stderr(&match stale.len() - 1 {
         0 => format!("warning: {first} is not a frame of this chart; it may be left over from an earlier chart"),
         more => format!(

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use inputs::render::{self, is_chart};
 
@@ -77,7 +78,7 @@ impl ChartValues {
             return Err(error.with_hint("give that flag a --set of its own"));
         }
         if let Some(path) = self.values.iter().find(|path| !files.has_file(path)) {
-            return Err(CommandError::user(format!("--values {}: there is no such regular file", path.display())));
+            return Err(CommandError::user(format!("--values {}: there is no such regular file", path.to_text())));
         }
 
         let mut options = render::Options::default().in_namespace(namespace);

@@ -17,6 +17,7 @@ use check::report::{self, Length};
 use check::review::Review;
 use check::survey::CheckError;
 use clap::{Args, ValueEnum};
+use diagnostics::PathText;
 use inputs::files::{PROJECT_FILE, UserFiles};
 use inputs::render::{Commands, Rendered, hide_credentials};
 use simulation::duration::{self, Nanos};
@@ -355,7 +356,7 @@ fn describe_files(out: &Path, written: &Written) -> String {
     for name in written.files.iter().filter_map(|path| path.file_name()?.to_str()) {
         names.push(if names.is_empty() { name } else { name.strip_prefix("check").unwrap_or(name) });
     }
-    what_if::screen::wrap_paragraph("", &format!("written to {}: {}", out.display(), names.join(", ")), 2)
+    what_if::screen::wrap_paragraph("", &format!("written to {}: {}", out.to_text(), names.join(", ")), 2)
 }
 
 /// The report without its beginning, if that has been `shown`.
@@ -450,7 +451,7 @@ fn accept(review: &Review, reason: &str, project: &ProjectFile) -> Result<(), Co
 
     let (path, text) = project.with_exceptions(&exceptions)?;
     writer::update(&path, text)?;
-    let shown = path.strip_prefix(".").unwrap_or(&path).display();
+    let shown = path.strip_prefix(".").unwrap_or(&path).to_text();
     write_stderr(&format!("added {} to {shown}", counted(exceptions.len(), "exception")));
     Ok(())
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
 use artifacts::writer::{self, Batch};
+use diagnostics::PathText;
 use figures::chart_request::FigureRequest;
 use figures::offers::Offers;
 use wavetank_reports::Theme;
@@ -21,7 +22,7 @@ pub(super) fn write_page(
     named: &[PathBuf],
 ) -> Result<String, CommandError> {
     if let Some(path) = named.iter().find(|path| !is_page(path)) {
-        let message = format!("--choose writes a web page, but {} does not end with .html", path.display());
+        let message = format!("--choose writes a web page, but {} does not end with .html", path.to_text());
         return Err(CommandError::user(message));
     }
     let name = run.name();
@@ -38,7 +39,7 @@ pub(super) fn write_page(
         batch.finish()?;
     }
 
-    let mut out: String = written.iter().map(|path| format!("written       {}\n", path.display())).collect();
+    let mut out: String = written.iter().map(|path| format!("written       {}\n", path.to_text())).collect();
     let mut kinds = Vec::new();
     for kind in offers.pictures.iter().map(|offer| offer.request.chosen_kind().as_str()) {
         if !kinds.contains(&kind) {

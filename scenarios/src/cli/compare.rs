@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use artifacts::charts;
 use artifacts::{Output, Place, Source, Written};
 use clap::Args;
+use diagnostics::PathText;
 use figures::chart_request::{Picture, named_scenes};
 use script::{Options, Unwatched};
 use serde_json::{Value, json};
@@ -164,7 +165,7 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
     missing_glyphs.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let written = write(&comparison, drawn.as_ref(), &place, &theme)?;
     if !args.json {
-        print(&written.files.iter().map(|path| format!("written  {}\n", path.display())).collect::<String>());
+        print(&written.files.iter().map(|path| format!("written  {}\n", path.to_text())).collect::<String>());
     }
     Ok(args.common.strict.exit_code(terminal::report(&written), !assumptions.is_empty()))
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use inputs::real_controllers::{Controller, Permit, ServiceAccount};
 use wavetank_engine::objects::calendar;
@@ -64,8 +65,8 @@ impl ControllerArgs {
         }
 
         let read = |path: &PathBuf| match artifacts::files::read(path) {
-            Ok(text) => Ok((path.display().to_string(), text)),
-            Err(why) => Err(CommandError::user(format!("--setup {}: {why}", path.display()))),
+            Ok(text) => Ok((path.to_text(), text)),
+            Err(why) => Err(CommandError::user(format!("--setup {}: {why}", path.to_text()))),
         };
         let setup = self.setup.iter().map(read).collect::<Result<_, _>>()?;
         let folder = Path::new(".").to_owned();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
 use clap::{Args, Subcommand};
-use diagnostics::{Hint, Place};
+use diagnostics::{Hint, PathText, Place};
 use simulation::hints::did_you_mean;
 
 use super::error::{CommandError, CommandResult};
@@ -179,7 +179,7 @@ fn kubeconfig() -> PathBuf {
 /// Writes a new file as a whole; returns a line about it.
 fn write(path: &Path, text: &str) -> Result<String, CommandError> {
     writer::create(path, text, Readers::Owner)?;
-    Ok(format!("saved; a script can start from this state with cluster(#{{ from: {:?} }})", path.display().to_string()))
+    Ok(format!("saved; a script can start from this state with cluster(#{{ from: {:?} }})", path.to_text()))
 }
 
 #[cfg(test)]

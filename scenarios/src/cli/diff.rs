@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use artifacts::charts;
 use artifacts::stored::{self, Stored};
 use clap::{ArgGroup, Args};
-use diagnostics::Hint;
+use diagnostics::{Hint, PathText};
 use figures::chart_request::{self, FigureRequest, Picture};
 use figures::figure_text::{self, Syntax};
 use serde_json::json;
@@ -72,7 +72,7 @@ fn open(args: &DiffArgs) -> Result<[Stored; 2], CommandError> {
     }
     let named = args.one.as_ref().map(open).transpose()?;
     let folder = named.as_ref().and_then(|run| run.folder().canonicalize().ok());
-    let out = stored::out()?.display().to_string();
+    let out = stored::out()?.to_text();
     let mut others = stored::runs();
     others.retain(|run| run.canonicalize().ok() != folder);
     let runs = match (named, others.as_slice()) {
@@ -83,7 +83,7 @@ fn open(args: &DiffArgs) -> Result<[Stored; 2], CommandError> {
                 .with_hint("`wavetank run SCRIPT --out DIR` writes a run; `wavetank diff DIR1 DIR2` compares two"));
         }
     };
-    let [one, two] = runs.each_ref().map(|run| run.folder().display());
+    let [one, two] = runs.each_ref().map(|run| run.folder().to_text());
     write_stderr(&format!("note: comparing {one} with {two}; `wavetank diff RUN1 RUN2` names others"));
     Ok(runs)
 }
@@ -142,6 +142,6 @@ fn names(runs: &[Stored; 2]) -> [String; 2] {
     let names = [runs[0].name(), runs[1].name()];
     match names[0] == names[1] {
         false => names,
-        true => [0, 1].map(|run| runs[run].folder().display().to_string()),
+        true => [0, 1].map(|run| runs[run].folder().to_text()),
     }
 }

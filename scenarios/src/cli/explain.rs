@@ -3,12 +3,12 @@
 
 use std::fs::File;
 use std::io::BufReader;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
 use artifacts::writer;
 use clap::Args;
-use diagnostics::Place;
+use diagnostics::{PathText, Place};
 use simulation::explaining::{Decisions, pod_name};
 use wavetank_reports::explanation::{Explanation, heatmap, text};
 
@@ -45,7 +45,7 @@ pub(super) struct ExplainArgs {
     pub older_run: Option<PathBuf>,
     /// Draw a heatmap of the attempt into this file, .svg or .png; may be repeated
     #[arg(long, short, value_name = "FILE", value_parser = picture)]
-    pub output: Vec<PathBuf>,
+    pub output: Vec<PictureFile>,
     /// Older spelling of --output; the file is an SVG whatever its name
     #[arg(long, value_name = "FILE", hide = true)]
     pub svg: Option<PathBuf>,
@@ -63,8 +63,12 @@ pub(super) struct ExplainArgs {
 /// Pixels of the PNG per unit of the SVG.
 const SCALE: f64 = 2.0;
 
-fn picture(text: &str) -> Result<PathBuf, &'static str> {
-    Some(PathBuf::from(text)).filter(|path| is_picture(path)).ok_or("the name must end in .svg or .png")
+/// It is no plain `PathBuf`, whose parser `letter_case` would replace.
+#[derive(Clone, Debug)]
+pub(super) struct PictureFile(pub PathBuf);
+
+fn picture(text: &str) -> Result<PictureFile, &'static str> {
+    if is_picture(Path::new(text)) { Ok(PictureFile(text.into())) } else { Err("the name must end in .svg or .png") }
 }
 
 /// Runs the command.
@@ -73,7 +77,7 @@ pub(super) fn explain(args: &ExplainArgs) -> CommandResult {
     let name = pod_name(&target.object)?;
     let run = args.run.open(args.older_run.as_deref())?;
     let trace = run.trace();
-    let place = run.trace().display();
+    let place = run.trace().to_text();
     let open = || File::open(trace).map(BufReader::new).map_err(|error| format!("cannot read {place}: {error}"));
     let failed = |problem: String| CommandError::user(problem).at(Place::file(trace));
     let decisions = Decisions::read(open()?, name).map_err(failed)?;
@@ -89,7 +93,7 @@ pub(super) fn explain(args: &ExplainArgs) -> CommandResult {
     };
     for path in draw(args, &run, why)? {
         if !args.json {
-            out += &format!("written       {}\n", path.display());
+            out += &format!("written       {}\n", path.to_text());
         }
     }
     print(&out);
@@ -115,7 +119,7 @@ fn draw(args: &ExplainArgs, run: &Stored, why: &Explanation) -> Result<Vec<PathB
 
     let theme = artifacts::charts::theme(run.folder(), &[])?;
     let theme = if args.dark { theme.darkened() } else { theme };
-    let named = args.output.iter().map(|path| (path, is_bitmap(path)));
+    let named = args.output.iter().map(|PictureFile(path)| (path, is_bitmap(path)));
     let older = args.svg.iter().map(|path| (path, false)).chain(args.png.iter().map(|path| (path, true)));
     let mut written = Vec::new();
     for (path, is_png) in named.chain(older) {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use artifacts::{Output, Place, Source};
 use clap::Args;
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use explore::report::{self, FailureReport};
 use explore::{self, Search, search, shrink};
 use indicatif::ProgressBar;
@@ -141,7 +141,7 @@ fn prepare(args: &ExploreArgs, has_controller: bool) -> Result<(Script, Options,
     if script.is_page() && !has_controller {
         let message = format!(
             "cannot explore the lesson {}: `explore` needs a Rhai script with expectations",
-            args.script.display()
+            args.script.to_text()
         );
         return Err(CommandError::user(message)
             .with_hint("write a script with `wavetank new NAME`, or name a real controller with --controller"));

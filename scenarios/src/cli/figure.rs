@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use artifacts::files;
 use artifacts::writer::{self, Batch};
 use clap::{Args, value_parser};
+use diagnostics::PathText;
 use figures::chart_request::{FigureRequest, Picture, named_scenes};
 use figures::figure_text::{self, FIGURE_HEIGHTS, FIGURE_WIDTHS};
 use wavetank_reports::drawing::figure::Figure;
@@ -48,7 +49,7 @@ impl FramingArgs {
 /// The description in a file; without one, that which leaves everything to the rules.
 pub(super) fn read(path: Option<&Path>) -> Result<FigureRequest, CommandError> {
     let Some(path) = path else { return Ok(FigureRequest::default()) };
-    let file = path.display().to_string();
+    let file = path.to_text();
     let text = files::read(path).map_err(|error| format!("cannot read {file}: {error}"))?;
 
     let mut request = figure_text::from_toml(&file, &text)?;
@@ -85,7 +86,7 @@ pub(super) fn write(figure: &Figure, path: &Path, picture: Picture, is_named: bo
     if !figure.steps.is_empty() {
         warn_of_stale(&name, &written);
     }
-    Ok(written.iter().map(|path| format!("written       {}\n", path.display())).collect())
+    Ok(written.iter().map(|path| format!("written       {}\n", path.to_text())).collect())
 }
 
 /// Warns of letters that a bitmap or a PDF cannot show.

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use host_files::Entry;
 use inputs::files::{Folder, Refusal};
 
@@ -13,7 +14,7 @@ type Found = (PathBuf, Result<Entry, Refusal>);
 /// for a script in the named one.
 pub(super) fn entries(named: &Folder, below: &Path) -> Result<Vec<Found>, CommandError> {
     let path = named.path.join(below);
-    let listed = named.list(below).map_err(|why| format!("cannot read the folder {}: {why}", path.display()))?;
+    let listed = named.list(below).map_err(|why| format!("cannot read the folder {}: {why}", path.to_text()))?;
     let listed = listed.into_iter().filter(|it| it.entry != Err(Refusal::Circle));
     // Editors lock files by hidden links to nothing.
     let listed = listed.filter(|it| it.entry.is_ok() || !it.name.as_encoded_bytes().starts_with(b"."));

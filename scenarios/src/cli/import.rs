@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
 use clap::Args;
+use diagnostics::PathText;
 use import::{SAVE_COMMAND, Saved};
 use inputs::files::UserFiles;
 use serde_json::{Value, json};
@@ -73,7 +74,7 @@ pub(super) fn import(args: &ImportArgs) -> CommandResult {
     }
     match &args.output {
         _ if args.json => print_json(&summary_json(&saved)),
-        Some(path) => print(&format!("written  {}\n", path.display())),
+        Some(path) => print(&format!("written  {}\n", path.to_text())),
         None => {}
     }
     Ok(FINE)
@@ -85,8 +86,8 @@ fn write_script(path: &Path, files: &[PathBuf]) -> Result<(), CommandError> {
     if let Some(name) = saved_cluster::unbuilt_in_script(&UserFiles::real(), folder, &names) {
         return Err(CommandError::user(format!(
             "{} uses files that {} could not read; write the script into a folder that also has the bases",
-            folder.join(name).display(),
-            path.display()
+            folder.join(name).to_text(),
+            path.to_text()
         )));
     }
     let text = format!(

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::{Place, check_folder};
 use clap::Args;
+use diagnostics::PathText;
 use script::Script;
 use sweep::header::Header;
 use sweep::report::Report;
@@ -56,15 +57,15 @@ pub(super) fn merge(args: &MergeArgs) -> CommandResult {
     for folder in &folders {
         if !results.sources.iter().any(|source| source.path.starts_with(folder)) {
             let place = folder.join(FOLDER);
-            return Err(CommandError::user(format!("there are no results of a sweep in {}", place.display())));
+            return Err(CommandError::user(format!("there are no results of a sweep in {}", place.to_text())));
         }
     }
     let headers: Vec<&Header> = results.sources.iter().map(|source| &source.header).collect();
     let first = headers.first().copied().ok_or_else(|| CommandError::user("there are no results"))?;
     for source in &results.sources {
         first.check_same_runs(&source.header).map_err(|why| {
-            let path = source.path.display();
-            let first = results.sources[0].path.display();
+            let path = source.path.to_text();
+            let first = results.sources[0].path.to_text();
             format!("the results in {path} {why}: they cannot be merged with those in {first}")
         })?;
     }

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use diagnostics::Hint;
+use diagnostics::{Hint, PathText};
 use host_files::Entry;
 use inputs::files::UserFiles;
 use script::Script;
@@ -37,12 +37,12 @@ pub(super) fn read_script(path: &Path) -> Result<Script, CommandError> {
         |script| !is_runnable(path) && !script.is_page() && begins_as_data(&script.text),
     );
     if is_data {
-        let message = format!("{} looks like manifests or a saved cluster, not a script or a lesson", path.display());
+        let message = format!("{} looks like manifests or a saved cluster, not a script or a lesson", path.to_text());
         return Err(CommandError::user(message).with_hints(commands_for_manifests(path)));
     }
     if !is_runnable(path) && read.as_ref().is_ok_and(|script| is_shell_script(path, &script.text)) {
         let message =
-            format!("{} is a shell script, and wavetank runs Rhai scripts and Markdown lessons", path.display());
+            format!("{} is a shell script, and wavetank runs Rhai scripts and Markdown lessons", path.to_text());
         return Err(CommandError::user(message)
             .with_hint("put the commands into a ```sh block of a file such as steps.md, and run that file")
             .with_hint("or type them in `wavetank shell`"));
@@ -89,7 +89,7 @@ pub(super) fn expect_no_typo(paths: &[PathBuf]) -> Result<(), CommandError> {
     };
 
     let Some(hint) = hint else { return Ok(()) };
-    Err(CommandError::user(format!("{}: no such file or directory", path.display())).with_hints([hint]))
+    Err(CommandError::user(format!("{}: no such file or directory", path.to_text())).with_hints([hint]))
 }
 
 /// An error if all that should be manifests is scripts and lessons. Among manifests, they are skipped.
@@ -99,7 +99,7 @@ pub(super) fn expect_manifests(paths: &[PathBuf]) -> Result<(), CommandError> {
     let Some(path) = paths.first().filter(|_| are_runnable) else { return Ok(()) };
 
     let what = if is_script(path) { "script" } else { "lesson" };
-    let message = format!("{} is a {what}, not manifests or a saved cluster", path.display());
+    let message = format!("{} is a {what}, not manifests or a saved cluster", path.to_text());
     Err(CommandError::user(message).with_hints(hints_for_scripts(path)))
 }
 
@@ -130,7 +130,7 @@ pub(super) fn hint_for_chart_file(path: &Path) -> Option<Hint> {
 
 /// The error for a script, a lesson or manifests in the place of a run. `for_manifests` says what to type for these.
 pub(super) fn error_for_run(path: &Path, for_manifests: Vec<Hint>) -> Option<CommandError> {
-    let error = |what: &str| CommandError::user(format!("{} {what}, not the result of a run", path.display()));
+    let error = |what: &str| CommandError::user(format!("{} {what}, not the result of a run", path.to_text()));
     if has(path, is_runnable, 0) {
         let what = if is_script(path) { "is a script" } else { "is a lesson" };
         let hint = format!("first type `wavetank run {}`, which writes a run to out/", path_word(path));

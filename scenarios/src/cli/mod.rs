@@ -28,6 +28,7 @@ mod folder;
 mod help;
 mod import;
 mod json_flag;
+mod letter_case;
 mod manual;
 mod merge;
 mod mix_ups;
@@ -207,7 +208,9 @@ pub fn main() -> ExitCode {
 /// Reads the command line. The first word is the name of the program.
 fn parse(words: &[OsString]) -> Result<Cli, clap::Error> {
     // Only the help and errors need their texts prepared.
-    if let Ok(cli) = Cli::try_parse_from(words) {
+    if let Ok(matches) = letter_case::correct_paths(Cli::command()).try_get_matches_from(words)
+        && let Ok(cli) = Cli::from_arg_matches(&matches)
+    {
         return Ok(cli);
     }
     let (program, words) = match words {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use artifacts::writer::{self, Readers};
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use host_files::RealDisk;
 use host_files::program::Program;
 use inputs::files::{PROJECT_FILE, UserFiles};
@@ -138,7 +138,7 @@ pub(super) fn new(args: &NewArgs) -> CommandResult {
         write_stderr(&format!("note: {note}"));
     }
 
-    let wrote = |path: &Path, next: &str| format!("wrote {}\n{next}", path.display());
+    let wrote = |path: &Path, next: &str| format!("wrote {}\n{next}", path.to_text());
     let done = match args.name.as_deref() {
         folder if args.project => create_project(folder.unwrap_or(Path::new(""))).map(|path| {
             wrote(&path, &format!("and {DEFINITIONS}, for editors\nsee its keys with: wavetank reference project\n"))
@@ -162,7 +162,7 @@ fn create_tests(args: &NewArgs, folder: &Path) -> CommandResult {
     let options = args.charts.options(&args.tests_for, args.namespace.as_deref())?;
 
     let generated = test_generator::generate(&args.tests_for, folder, &options)?;
-    generated.written.iter().for_each(|path| print(&format!("wrote {}\n", path.display())));
+    generated.written.iter().for_each(|path| print(&format!("wrote {}\n", path.to_text())));
     generated.notes.iter().for_each(|note| print(&format!("note: {note}\n")));
 
     let allowed: String = programs.iter().map(|program| format!(" --allow-run {program}")).collect();
@@ -177,7 +177,7 @@ fn create_tests(args: &NewArgs, folder: &Path) -> CommandResult {
         let library = folder.join("lib");
         let hint = format!(
             "fix the manifests, or add what your cluster provides in {}; then run: {update}",
-            library.display()
+            library.to_text()
         );
         write_stderr(&format!("warning: {}", Diagnostic::new(message).with_hint(hint)));
     }
@@ -226,7 +226,7 @@ fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, CommandError> {
     }
     let path = name.with_file_name(format!("{stem}.{ending}"));
     if path.parent().is_some_and(|folder| !Path::new(".").join(folder).exists()) {
-        return Err(CommandError::user(format!("cannot write {}: its folder does not exist", path.display())));
+        return Err(CommandError::user(format!("cannot write {}: its folder does not exist", path.to_text())));
     }
 
     let text = text(from, &path_word(Path::new(&format!("{stem}.{ending}"))));
@@ -238,7 +238,7 @@ fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, CommandError> {
 fn create_project(folder: &Path) -> Result<PathBuf, CommandError> {
     let path = folder.join(PROJECT_FILE);
     if path.symlink_metadata().is_ok() {
-        return Err(CommandError::user(format!("{} exists already and is left as it is", path.display())));
+        return Err(CommandError::user(format!("{} exists already and is left as it is", path.to_text())));
     }
     writer::create(&path, simulation::project::STARTER, Readers::Usual)?;
 

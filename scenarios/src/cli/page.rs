@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use artifacts::{Written, files, writer};
+use diagnostics::PathText;
 use page::{Command, Directive, Page, Place, Step};
 use script::PageRun;
 use script::page::{Form, Outcome};
@@ -41,17 +42,17 @@ pub(super) fn write(run: &PageRun, path: &Path, report: Option<&Path>, update: b
 
 /// Writes the outputs into the page; false if it has them already.
 pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandError> {
-    let cannot = |why: CommandError| why.with_context(format!("cannot update the lesson {}", path.display()));
+    let cannot = |why: CommandError| why.with_context(format!("cannot update the lesson {}", path.to_text()));
     check_updatable(path)?;
     for (_, command, why) in in_doubt(run) {
-        let own = path.display().to_string();
+        let own = path.to_text();
         let (file, line) = run.page.origins.place(command.line).unwrap_or((&own, command.line));
         write_stderr(&format!(
             "note: {file}:{line}: {why}, so the output stays; delete the old output to have the new one written"
         ));
     }
     if let Some(outputs) = inline_outputs(run) {
-        write_stderr(&format!("note: {}: not written: {outputs}", path.display()));
+        write_stderr(&format!("note: {}: not written: {outputs}", path.to_text()));
     }
     if !run.page.origins.is_empty() {
         let script = super::mix_ups::read_script(path)?;
@@ -87,7 +88,7 @@ pub(super) fn check_updatable(path: &Path) -> Result<(), CommandError> {
     match Form::of(&path.to_string_lossy()) {
         Some(Form::AsciiDoc) => Err(CommandError::user(format!(
             "cannot update the lesson {}: --update writes only Markdown",
-            path.display()
+            path.to_text()
         ))
         .with_hint("`wavetank run LESSON -o FILE` lists the outputs")),
         _ => Ok(()),

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use artifacts::writer;
 use clap::Args;
+use diagnostics::PathText;
 use host_files::program::on_path;
 use inputs::files::UserFiles;
 use inputs::real_programs::{Command, ENDING, FormatError, MAX_RECORDING, Recorder, Recording};
@@ -74,7 +75,7 @@ impl RecordPrograms {
             )));
         }
         writer::update(path, text)?;
-        write_stderr(&format!("recorded      {}", path.display()));
+        write_stderr(&format!("recorded      {}", path.to_text()));
         Ok(())
     }
 
@@ -105,7 +106,7 @@ fn earlier(path: &Path) -> Result<Recording, CommandError> {
     let text = files.read_up_to(path, MAX_RECORDING).map_err(FormatError::Unreadable);
     match text.and_then(|text| Recording::parse(&text)) {
         Err(FormatError::Damaged(_) | FormatError::Incomplete | FormatError::Version(_)) => Ok(Recording::default()),
-        read => read.map_err(|error| CommandError::user(format!("cannot replace {}: {error}", path.display()))),
+        read => read.map_err(|error| CommandError::user(format!("cannot replace {}: {error}", path.to_text()))),
     }
 }
 

@@ -9,7 +9,7 @@ use artifacts::charts::Drawings;
 use artifacts::recipe::Recipe;
 use artifacts::{self, Charts, Format, Place, Written, writer};
 use clap::{Args, Parser};
-use diagnostics::Hint;
+use diagnostics::{Hint, PathText};
 use figures::chart_request;
 use inputs::files::InputRecord;
 use script::limits::Limits;
@@ -183,12 +183,12 @@ fn prepare(args: &RunArgs) -> Result<Prepared, CommandError> {
         (args.output.is_some(), "--output", Some("--out DIR names the folder for the files of a run")),
     ];
     if let Some((_, option, hint)) = for_pages.into_iter().find(|(given, ..)| *given && !script.is_page()) {
-        let path = args.script.display();
+        let path = args.script.to_text();
         let message = format!("{option} is for Markdown lessons (*.md), not for the script {path}");
         return Err(CommandError::user(message).with_hints(hint.map(Hint::new)));
     }
     if script.is_page() && page::has_nothing_to_run(&script.text) {
-        return Err(CommandError::user(format!("the lesson {} has no commands", args.script.display()))
+        return Err(CommandError::user(format!("the lesson {} has no commands", args.script.to_text()))
             .with_hint("put the commands into a code block that begins with ```sh, or write `$ ` before each"));
     }
     if args.update {
@@ -249,7 +249,7 @@ pub(super) fn run(args: &RunArgs) -> CommandResult {
         (None, _) if !run.reports.is_empty() => Ok(run.exit_code()),
         (None, "") if !interrupted => {
             let problem = "it starts no cluster and prints nothing; `wavetank new NAME` writes a script to start from";
-            Err(CommandError::user(format!("the script {} does nothing: {problem}", args.script.display())))
+            Err(CommandError::user(format!("the script {} does nothing: {problem}", args.script.to_text())))
         }
         _ => Ok(keep(&run, took, args, &prepared)),
     }
@@ -278,7 +278,7 @@ pub(super) fn quietly(script: &Path, profile: Option<String>) -> Result<(Option<
         return Ok((None, signals::exit_code(signal)));
     }
     if run.session.is_none() {
-        return Err(CommandError::user(format!("{} has not started a cluster", args.script.display())));
+        return Err(CommandError::user(format!("{} has not started a cluster", args.script.to_text())));
     }
     let place = place.with_recipe(make_recipe(&script, &options, &run, &args));
     let written = artifacts::write(&place, &args.format, &run, script.stem(), &drawings)?;

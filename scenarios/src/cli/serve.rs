@@ -12,7 +12,7 @@ use std::sync::mpsc;
 
 use artifacts::writer::{self, Growing};
 use clap::Args;
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use go::shellescape;
 use https::Server;
 use https::access::Access;
@@ -207,7 +207,7 @@ pub(super) fn serve(args: &ServeArgs) -> CommandResult {
     let (_, recording) = live.finish();
     match (record, recording.and_then(|recording| recording.problem)) {
         (Some(part), Some(problem)) => {
-            Err(CommandError::user(format!("cannot write {}: {problem}", part.path.display())))
+            Err(CommandError::user(format!("cannot write {}: {problem}", part.path.to_text())))
         }
         (Some(part), None) => {
             part.finish()?;
@@ -238,20 +238,27 @@ fn begin_recording(path: &Path) -> Result<(Growing, File), CommandError> {
     if path.exists() && !(path.is_file() && script::recorded::options(&old()).is_some()) {
         return Err(CommandError::user(format!(
             "{} exists, and is not a session script; choose another file",
-            path.display()
+            path.to_text()
         )));
     }
     Ok(Growing::create(path)?)
 }
 
-/// The command of a shell that sets variables.
+/// The command that sets variables, for PowerShell on Windows.
 fn export(variables: &[(&str, OsString)]) -> String {
+    if cfg!(windows) {
+        let mut assignments = Vec::new();
+        for (name, value) in variables {
+            assignments.push(format!("$env:{name} = '{}'", Path::new(value).to_text().replace('\'', "''")));
+        }
+        return assignments.join("; ");
+    }
     let assignment = |(name, value): &(&str, OsString)| format!(" {name}={}", shell_word(Path::new(value)));
     format!("export{}", variables.iter().map(assignment).collect::<String>())
 }
 
 /// A path as it is typed in a shell.
 fn shell_word(path: &Path) -> String {
-    let text = path.display().to_string();
+    let text = path.to_text();
     shellescape::quote_unless(&text, |c| c.is_alphanumeric() || "/._-+:@%,".contains(c))
 }

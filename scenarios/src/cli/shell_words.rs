@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use diagnostics::PathText;
 use go::shellescape;
 
 /// A text as one word of a shell.
@@ -12,6 +13,6 @@ pub(super) fn word(text: &str) -> String {
 
 /// A path as one word that is not taken for a flag.
 pub(super) fn path_word(path: &Path) -> String {
-    let text = path.display().to_string();
+    let text = path.to_text();
     if text.starts_with('-') { word(&format!("./{text}")) } else { word(&text) }
 }

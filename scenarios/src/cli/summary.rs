@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use diagnostics::PathText;
 use page::{Omission, Page, Untyped};
 use script::{PageRun, Run};
 use serde_json::{Value, json};
@@ -46,9 +47,9 @@ pub(super) fn summary(
     }
     lines.extend(listed("what happened", happened.iter().cloned()));
     lines.extend(question.and_then(|question| write_why(question, files)).map(|command| ("ask", command)));
-    let others = elsewhere.iter().map(|path| path.display().to_string());
+    let others = elsewhere.iter().map(|path| path.to_text());
     lines.extend(listed("written", name_folder(files).into_iter().chain(others)));
-    lines.extend(choose_overview(files).map(|path| ("open", path.display().to_string())));
+    lines.extend(choose_overview(files).map(|path| ("open", path.to_text())));
     let text = lines.iter().map(|(name, value)| format!("{name:<14}{value}").trim_end().to_owned() + "\n");
     format!("\n{}", text.collect::<String>())
 }
@@ -57,13 +58,13 @@ pub(super) fn summary(
 fn write_why(question: &[String], files: &[PathBuf]) -> Option<String> {
     let folder = files.iter().find(|file| file.ends_with(artifacts::TRACE))?.parent()?;
     let arguments = Vec::from_iter(question.iter().map(|argument| word(argument)));
-    Some(format!("wavetank why {} --run {}", arguments.join(" "), word(&folder.display().to_string())))
+    Some(format!("wavetank why {} --run {}", arguments.join(" "), word(&folder.to_text())))
 }
 
 fn name_folder(files: &[PathBuf]) -> Option<String> {
     let folder = files.iter().filter_map(|file| file.parent()).min()?;
     let plural = if files.len() == 1 { "" } else { "s" };
-    Some(format!("{} file{plural} in {}", files.len(), folder.display()))
+    Some(format!("{} file{plural} in {}", files.len(), folder.to_text()))
 }
 
 /// A figure that the script has asked for comes before the default ones.
@@ -91,7 +92,7 @@ pub(super) fn summary_json(run: &Run, took: Duration, happened: &[String], files
         "wall_seconds": took.as_secs_f64(),
         "fingerprint": statistics.map(|all| format!("{:016x}", all.fingerprint)),
         "what_happened": happened,
-        "written": files.iter().map(|path| path.display().to_string()).collect::<Vec<_>>(),
+        "written": files.iter().map(|path| path.to_text()).collect::<Vec<_>>(),
     })
 }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use artifacts::{Output, Place, files};
 use clap::Args;
+use diagnostics::PathText;
 use indicatif::ProgressBar;
 use script::{Options, Parsed, Script};
 use serde_json::json;
@@ -218,10 +219,10 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
     for path in &args.scheduler {
         let mut name = path.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
         if schedulers.contains_key(&name) {
-            name = path.display().to_string();
+            name = path.to_text();
         }
         let sha256 = inputs::digest_of(files::read(path).unwrap_or_default().as_bytes());
-        files.insert(name.clone(), SchedulerFile { path: path.display().to_string(), sha256 });
+        files.insert(name.clone(), SchedulerFile { path: path.to_text(), sha256 });
         if schedulers.insert(name.clone(), from_file(path)?).is_some() {
             return Err(CommandError::user(format!("--scheduler {name} is given twice")));
         }
@@ -257,7 +258,7 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
     let header = Header {
         sweep: FORMAT,
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        script: args.script.display().to_string(),
+        script: args.script.to_text(),
         sha256: profiles.digest_with(&script),
         arguments,
         schedulers: files,
@@ -386,7 +387,7 @@ fn swept(args: &SweepArgs) -> CommandResult {
         write_stderr(&format!(
             "interrupted: all finished runs are kept. The same command resumes from here; `wavetank merge {}` reports on \
              them now",
-            prepared.folder.display()
+            prepared.folder.to_text()
         ));
         return Ok(signals::exit_code(signal));
     }
@@ -485,15 +486,15 @@ fn shard_done(prepared: &Prepared, shard: Shard, tasks: &[Task], results: &Resul
     let worst = wrong.iter().copied().max().unwrap_or_default();
     let wrong = wrong.iter().filter(|ending| **ending != FINE).count();
     if json {
-        let folder = prepared.folder.display().to_string();
+        let folder = prepared.folder.to_text();
         print_json(&json!({"shard": shard.to_string(), "runs": tasks.len(), "went_wrong": wrong, "folder": folder}));
         return worst;
     }
     print(&format!(
         "shard {shard}: {} in {}, {wrong} went wrong\n`wavetank merge {}` makes the report of all shards\n",
         counted(tasks.len(), "run"),
-        prepared.folder.join(FOLDER).display(),
-        prepared.folder.display()
+        prepared.folder.join(FOLDER).to_text(),
+        prepared.folder.to_text()
     ));
     worst
 }
@@ -504,7 +505,7 @@ pub(super) fn finish(report: &Report, place: &Place, theme: &Theme, json: bool, 
     let (written, warnings) = report.write(place, theme)?;
     warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     if !json {
-        let files: String = written.files.iter().map(|path| format!("written  {}\n", path.display())).collect();
+        let files: String = written.files.iter().map(|path| format!("written  {}\n", path.to_text())).collect();
         print(&format!("\n{files}"));
     }
     Ok(strict.exit_code(terminal::report(&written).max(report.exit_code()), !report.table.assumed.is_empty()))

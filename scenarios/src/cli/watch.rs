@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use artifacts::stored::Stored;
 use artifacts::writer::exit_without_unfinished_files;
 use clap::Args;
+use diagnostics::PathText;
 use host_files::accesses::{self, Access};
 use inputs::files::InputRecord;
 use watch::{Change, Changes, Display, Page, Pass, guard, journal};
@@ -43,7 +44,7 @@ fn run_pass(file: &Path, command: impl FnOnce() -> CommandResult) -> CommandResu
     let result = panics::contain(command).unwrap_or_else(|crash| Err(crash.into()));
     // These include the files that are streamed, and those that helm or kustomize has read.
     report_inputs();
-    journal::save(file).map_err(|error| CommandError::user(format!("cannot write {}: {error}", file.display())))?;
+    journal::save(file).map_err(|error| CommandError::user(format!("cannot write {}: {error}", file.to_text())))?;
     result
 }
 
@@ -72,7 +73,7 @@ fn repeat_passes(display: Display) -> CommandResult {
             && !should_stop()
         {
             changes.follow(&pass);
-            write_stderr(&format!("\n{} has changed", shorten_path(path).display()));
+            write_stderr(&format!("\n{} has changed", shorten_path(path).to_text()));
             continue;
         }
         page.show_result(&pass);
@@ -94,7 +95,7 @@ fn repeat_passes(display: Display) -> CommandResult {
             return Ok(signals::exit_code(interrupt.signal().expect("only a signal stops the wait")));
         };
         page.show_running();
-        write_stderr(&format!("\n{} has changed", shorten_path(&path).display()));
+        write_stderr(&format!("\n{} has changed", shorten_path(&path).to_text()));
     }
 }
 
@@ -122,7 +123,7 @@ pub(super) fn follow_stored_run(run: &Stored) {
     if let Some(script) = run.script().and_then(|script| script.canonicalize().ok())
         && find_time(&script) > find_time(run.trace())
     {
-        let script = shorten_path(&script).display();
+        let script = shorten_path(&script).to_text();
         write_stderr(&format!(
             "note: {script} was saved after this run; `wavetank run {script} --watch` in another terminal runs it again"
         ));

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use artifacts::writer;
 use check::shrink::VERB as SHRINK;
 use clap::Args;
-use diagnostics::Place;
+use diagnostics::{PathText, Place};
 use import::SAVE_COMMAND;
 use inputs::files::UserFiles;
 use serde_json::json;
@@ -261,7 +261,7 @@ fn answered(args: &WhatIfArgs, meter: &Arc<Meter>) -> CommandResult {
         } else if folder != Path::new("") && folder != Path::new(".") {
             write_stderr(&format!(
                 "note: save the script in {}, because its paths are relative to that folder",
-                folder.display()
+                folder.to_text()
             ));
         }
         if !args.cluster.charts.without_settings().is_empty() {
@@ -355,7 +355,7 @@ fn ask(args: &WhatIfArgs, cluster: &Cluster, asked: &Asked, before: Option<&str>
             writer::write(path, best.patch.yaml())?;
         }
         (Some(path), None) => {
-            write_stderr(&format!("warning: there is no remedy, so {} is not written", path.display()))
+            write_stderr(&format!("warning: there is no remedy, so {} is not written", path.to_text()))
         }
         (None, _) => {}
     }

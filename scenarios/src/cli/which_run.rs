@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use artifacts::TRACE;
 use artifacts::stored::{Stored, out, runs};
 use clap::Args;
-use diagnostics::Hint;
+use diagnostics::{Hint, PathText};
 use simulation::hints::closest;
 
 use super::error::CommandError;
@@ -28,9 +28,9 @@ impl WhichRun {
         }
         let runs = runs();
         if let [_, .., latest] = runs.as_slice() {
-            let latest = latest.display();
+            let latest = latest.to_text();
             let count = runs.len();
-            let out = out()?.display().to_string();
+            let out = out()?.to_text();
             write_stderr(&format!("note: reading {latest}, the latest of {count} runs in {out}/; --run names another"));
         }
         Ok(Stored::find(runs.last().map(PathBuf::as_path))?)
@@ -42,7 +42,7 @@ pub(super) fn open_named(named: &Path, for_manifests: impl FnOnce(&Path) -> Vec<
     Stored::find(Some(named)).map_err(|reason| {
         let runs = runs();
         let names = Vec::from_iter(runs.iter().filter_map(|run| run.file_name()?.to_str()));
-        let typed = named.to_string_lossy();
+        let typed = named.to_text();
         if names.contains(&&*typed) || named.join(TRACE).exists() {
             return reason.into();
         }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use change::manifest::subject;
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use inputs::render::{EditedFile, Origin, Rendered, Tool};
 use references::find_line;
@@ -264,7 +265,7 @@ fn describe_edit_of_chart(fields: &Value, origin: &Origin) -> String {
 }
 
 fn shown(file: &Path) -> String {
-    file.strip_prefix(".").unwrap_or(file).to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
+    file.strip_prefix(".").unwrap_or(file).to_text()
 }
 
 /// A pipe cannot be read again.

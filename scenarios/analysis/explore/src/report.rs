@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use serde_json::{Value, json};
 use simulation::number::counted;
 
@@ -46,7 +47,7 @@ pub fn text(search: &Search, findings: &[FailureReport], flags: &str) -> String 
 fn one(finding: &FailureReport, attempts: u64, flags: &str) -> String {
     let FailureReport { broken, smallest, found_file, smallest_file } = finding;
     let Broken { expected, place, failure, first, .. } = broken;
-    let run = |file: &Path| format!("wavetank run {}{flags}", file.display());
+    let run = |file: &Path| format!("wavetank run {}{flags}", file.to_text());
     let mut out = format!("✗ {expected}   {place}\n");
     let often = if broken.attempts == attempts { "all".to_owned() } else { broken.attempts.to_string() };
     out += &format!(

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use diagnostics::{Diagnostic, Place};
+use diagnostics::{Diagnostic, PathText, Place};
 
 use crate::exposition::{Sample, split_name};
 use crate::histogram::Histogram;
@@ -82,7 +82,7 @@ impl Metrics {
         }
 
         if !is_used {
-            self.unused.push(path.display().to_string());
+            self.unused.push(path.to_text());
         }
         self.check_end(text).map_err(|defect| describe(defect, Place::file(path)))
     }

@@ -17,6 +17,7 @@ use super::inputs::Versions;
 #[cfg(doc)]
 use super::record::Ending;
 use super::record::Record;
+use diagnostics::PathText;
 use simulation::number::counted;
 
 /// Folder of the results files within the folder of the sweep.
@@ -65,7 +66,7 @@ pub struct Found {
 }
 
 fn cannot(what: &str, path: &Path, error: &dyn std::fmt::Display) -> String {
-    format!("cannot {what} {}: {error}", path.display())
+    format!("cannot {what} {}: {error}", path.to_text())
 }
 
 impl Log {
@@ -154,7 +155,7 @@ impl Results {
             }
         })?;
         if let Some((name, source)) = changed {
-            let path = results.sources[source].path.display();
+            let path = results.sources[source].path.to_text();
             return Err(format!(
                 "the results in {path} cannot be merged with the others: {name} was changed between them"
             ));
@@ -164,7 +165,7 @@ impl Results {
         results.runs = runs;
         results.warnings = warnings;
         if let Some((seed, one, other)) = twice.first() {
-            let path = |source: &usize| results.sources[*source].path.display();
+            let path = |source: &usize| results.sources[*source].path.to_text();
             results.warnings.push(format!(
                 "{} {} different results in different files, such as seed {seed} in {} and {}; the programs that \
                  made them are not the same",
@@ -227,7 +228,7 @@ impl Results {
                     }
                     _ => warnings.push(format!(
                         "line {number} of {} is damaged and left out; that run counts as missing",
-                        source.path.display()
+                        source.path.to_text()
                     )),
                 }
             }
@@ -251,7 +252,7 @@ pub fn delete(folder: &Path) -> Result<(), String> {
         let line = first_line(&path)?;
         let is_cut_header = line.starts_with('\0') || line.bytes().zip(*b"{\"sweep\":").all(|(a, b)| a == b);
         if format_of(&line).is_none() && (is_whole(&line) || !is_cut_header) {
-            return Err(format!("{} is not a results file of a sweep and is kept; {REMEDY}", path.display()));
+            return Err(format!("{} is not a results file of a sweep and is kept; {REMEDY}", path.to_text()));
         }
         fs::remove_file(&path).map_err(|error| cannot("delete", &path, &error))?;
     }
@@ -292,13 +293,13 @@ fn header(path: &Path) -> Result<Option<Header>, String> {
         return Ok(None);
     }
     match format_of(&line) {
-        None => Err(format!("{} is not a results file of a sweep; {REMEDY}", path.display())),
+        None => Err(format!("{} is not a results file of a sweep; {REMEDY}", path.to_text())),
         Some(format) if format != u64::from(FORMAT) => {
-            Err(format!("{} was written by another version of wavetank; {REMEDY}", path.display()))
+            Err(format!("{} was written by another version of wavetank; {REMEDY}", path.to_text()))
         }
         Some(_) => {
             let header = serde_json::from_str(&line);
-            header.map(Some).map_err(|error| format!("{}: {error}; {REMEDY}", path.display()))
+            header.map(Some).map_err(|error| format!("{}: {error}; {REMEDY}", path.to_text()))
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use artifacts::writer::WriteError;
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use inputs::render::RenderError;
 use simulation::project::ProjectError;
 
@@ -79,17 +79,17 @@ impl Error {
                     .with_hint("render templates first")
             }
             Error::Outside { path, root } => {
-                let message = format!("{} is outside of the project in {}", path.display(), root.display());
+                let message = format!("{} is outside of the project in {}", path.to_text(), root.to_text());
                 Diagnostic::new(message).with_hint(
                     "run this command, or `wavetank new --project`, in a folder that contains both manifests and tests",
                 )
             }
             Error::IgnoredProject { root, why } => {
-                Diagnostic::new(format!("a wavetank.toml in {} would be ignored, because {why}", root.display()))
+                Diagnostic::new(format!("a wavetank.toml in {} would be ignored, because {why}", root.to_text()))
                     .with_hint("give the project a folder of its own")
             }
             Error::Exists(path) => {
-                Diagnostic::new(format!("{} exists already, so nothing was written", path.display()))
+                Diagnostic::new(format!("{} exists already, so nothing was written", path.to_text()))
                     .with_hint("delete the old tests, or choose another folder: wavetank new FOLDER --tests-for PATH")
             }
             Error::Unwritable(why) => Diagnostic::new(why),

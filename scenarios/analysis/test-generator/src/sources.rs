@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use api::json::{list, text};
 use artifacts::writer::relative;
+use diagnostics::PathText;
 use inputs::files::MISSING;
 use inputs::render::{self, Options};
 use kubectl::KUSTOMIZATIONS;
@@ -141,7 +142,7 @@ fn within(project: &Project, path: &Path) -> Result<String, Error> {
         return Err(Error::StandardInput);
     }
     if !root.files.has(path) {
-        return Err(Error::unreadable(path.display(), MISSING));
+        return Err(Error::unreadable(path.to_text(), MISSING));
     }
 
     let real = root.files.resolved(path);

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use diagnostics::PathText;
 use script::{Options, Script, Unwatched};
 use wavetank_reports::account::{Account, Reason, Traffic, Workload};
 
@@ -10,7 +11,7 @@ use crate::text::joined;
 
 /// What is wrong at the end of the test.
 pub(crate) fn problems(test: &Path) -> Result<Vec<String>, Error> {
-    let script = Script::read(test).map_err(|why| Error::unreadable(test.display(), why))?;
+    let script = Script::read(test).map_err(|why| Error::unreadable(test.to_text(), why))?;
     let run = script::run(&script, &Options::default(), Box::new(Unwatched));
     // The test ends at once if the manifests cannot be installed.
     if !run.checks.failed.is_empty() {

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -298,7 +299,7 @@ pub struct PatchFile {
 
 impl PatchFile {
     pub fn read(path: &Path, nodes: &Nodes, namespace: Option<&str>) -> Result<Self, QuestionError> {
-        let unreadable = |why: &str| QuestionError::Unreadable(format!("{}: {why}", path.display()));
+        let unreadable = |why: &str| QuestionError::Unreadable(format!("{}: {why}", path.to_text()));
         let text = UserFiles::real().read(path).map_err(|why| unreadable(&why))?;
 
         let mut more = Vec::new();

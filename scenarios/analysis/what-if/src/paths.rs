@@ -2,6 +2,8 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use diagnostics::PathText;
+
 /// The folder that contains all files. A script only reads files in its own folder and below.
 pub fn common_folder(files: &[PathBuf]) -> Result<PathBuf, String> {
     let folder = |path: &PathBuf| path.parent().unwrap_or(Path::new("")).to_owned();
@@ -23,11 +25,11 @@ pub fn names_from(folder: &Path, files: &[PathBuf]) -> Result<Vec<String>, Strin
         if let Ok(below) = path.strip_prefix(folder)
             && below.components().all(|part| matches!(part, Component::Normal(_)))
         {
-            return Ok(below.to_string_lossy().into_owned());
+            return Ok(below.to_text());
         }
         let folder = whole(if folder == Path::new("") { Path::new(".") } else { folder })?;
-        let below = whole(path)?.strip_prefix(&folder).map(|below| below.to_string_lossy().into_owned());
-        let outside = |_| format!("{} is not in {}, where the script may read files", path.display(), folder.display());
+        let below = whole(path)?.strip_prefix(&folder).map(|below| below.to_text());
+        let outside = |_| format!("{} is not in {}, where the script may read files", path.to_text(), folder.to_text());
         below.map_err(outside)
     };
     files.iter().map(name).collect()
@@ -36,7 +38,7 @@ pub fn names_from(folder: &Path, files: &[PathBuf]) -> Result<Vec<String>, Strin
 /// The path without links and `..`.
 fn whole(path: &Path) -> Result<PathBuf, String> {
     path.canonicalize().map_err(|error| match error.kind() {
-        std::io::ErrorKind::NotFound => format!("{}: {}", path.display(), inputs::files::MISSING),
-        _ => format!("{}: {error}", path.display()),
+        std::io::ErrorKind::NotFound => format!("{}: {}", path.to_text(), inputs::files::MISSING),
+        _ => format!("{}: {error}", path.to_text()),
     })
 }

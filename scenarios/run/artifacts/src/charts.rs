@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use figures::chart_request::{self, ChartError, DefaultPictures, FigureRequest, Material, Unreadable};
 use inputs::files::UserFiles;
 use page::RulePicture;
@@ -103,7 +103,7 @@ impl Drawings {
     pub fn with_fonts(paths: &[PathBuf]) -> Result<Drawings, String> {
         let mut fonts = Fonts::default();
         for path in paths {
-            let place = path.display();
+            let place = path.to_text();
             let bytes = files::bytes(path, files::MAX_FILE)
                 .map_err(|error| format!("cannot read the font {place}: {error}"))?;
             fonts = fonts.with_file(bytes).ok_or_else(|| format!("{place} is not a TrueType or OpenType font"))?;

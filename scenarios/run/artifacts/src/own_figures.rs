@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use script::{Run, SAVED};
 use serde::{Deserialize, Serialize};
 use wavetank_reports::Fonts;
@@ -26,7 +26,7 @@ pub struct DamagedFigures(pub PathBuf, pub serde_json::Error);
 
 impl DamagedFigures {
     pub fn diagnostic(&self) -> Diagnostic {
-        Diagnostic::new(format!("{} is damaged: {}", self.0.display(), self.1))
+        Diagnostic::new(format!("{} is damaged: {}", self.0.to_text(), self.1))
             .with_hint("run the script or lesson again")
     }
 }

@@ -7,7 +7,7 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use figures::chart_request::{Source, Unreadable, derived_account};
 use host_files::accesses::{self, Access};
 use inputs::files::UserFiles;
@@ -75,7 +75,7 @@ impl Source for Stored {
             Err(_) if !self.trace.ends_with(TRACE) => Ok(None),
             Err(error) => Err(Unreadable::new(format!(
                 "{}: {error}; run the script again, or move this file away to use only the trace",
-                self.folder().join(name).display()
+                self.folder().join(name).to_text()
             ))),
         }
     }
@@ -208,7 +208,7 @@ impl Stored {
             Err(_) if !self.trace.ends_with(TRACE) => derived_account(self),
             Err(error) => Err(format!(
                 "{}: {error}; run the script again, or move this file away to use only the trace",
-                file.path().display()
+                file.path().to_text()
             )),
         }
     }
@@ -266,12 +266,12 @@ struct Lines {
 
 impl Lines {
     fn open(path: &Path) -> Result<Self, String> {
-        let file = File::open(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+        let file = File::open(path).map_err(|error| format!("cannot read {}: {error}", path.to_text()))?;
         Ok(Lines { path: path.to_owned(), file: BufReader::with_capacity(1 << 18, file), line: Vec::new(), number: 0 })
     }
 
     fn problem(&self, error: impl std::fmt::Display) -> String {
-        format!("{}: {error}", self.path.display())
+        format!("{}: {error}", self.path.to_text())
     }
 
     /// The next line without its line feed; `None` at the end.
@@ -321,12 +321,12 @@ fn trace_of(run: Option<&Path>, how: &str) -> Result<PathBuf, Diagnostic> {
         false if run.is_dir() => {
             let message = format!(
                 "{} is not the folder of a run, or the run saved no trace: there is no {TRACE} in it",
-                run.display()
+                run.to_text()
             );
             Err(Diagnostic::new(message)
                 .with_hint("`wavetank run SCRIPT` writes a trace, unless --format leaves it out"))
         }
-        false => Err(Diagnostic::new(format!("there is no folder {}", run.display()))),
+        false => Err(Diagnostic::new(format!("there is no folder {}", run.to_text()))),
     }
 }
 
@@ -358,10 +358,10 @@ fn only_run(out: &Path, how: &str) -> Result<PathBuf, Diagnostic> {
     runs.sort();
     match &runs[..] {
         [only] => Ok(only.join(TRACE)),
-        [] => Err(Diagnostic::new(format!("there is no run in {}/", out.display()))
+        [] => Err(Diagnostic::new(format!("there is no run in {}/", out.to_text()))
             .with_hint("create one with `wavetank run SCRIPT`, or name the folder of a run")),
         several => {
-            let names: Vec<String> = several.iter().map(|path| path.display().to_string()).collect();
+            let names: Vec<String> = several.iter().map(|path| path.to_text()).collect();
             Err(Diagnostic::new(format!("there are several runs, {}; choose one{how}", names.join(", "))))
         }
     }

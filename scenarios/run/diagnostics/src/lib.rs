@@ -8,8 +8,13 @@
 //! An error type with a place or a hint has a method `diagnostic`, and prints as its result. A function whose callers
 //! only show its error returns a [`Diagnostic`] directly.
 
+mod paths;
+
 use std::fmt;
 use std::path::PathBuf;
+
+#[doc(hidden)]
+pub use self::paths::PathText;
 
 /// An error for the user. It prints without the word `error:` and without a final line break.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -128,7 +133,7 @@ impl From<String> for Diagnostic {
 
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let file = self.file.display();
+        let file = self.file.to_text();
         match self.line {
             None => write!(f, "{file}"),
             Some(line) if self.is_in_words => write!(f, "{file}, line {line}"),

@@ -8,6 +8,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use diagnostics::PathText;
 use tempfile::TempDir;
 
 use crate::program::{Program, ProgramError};
@@ -57,7 +58,7 @@ impl Workspace {
         }
         fs::create_dir_all(place(call.folder)).map_err(to_error)?;
         for (path, entry) in &entries {
-            let named = |error| ProgramError::System(Program::Shell, format!("{}: {error}", path.display()));
+            let named = |error| ProgramError::System(Program::Shell, format!("{}: {error}", path.to_text()));
             copy_entry(call, path, *entry, &place).map_err(named)?;
         }
         // Scripts often ask git for the root of their repository. On a machine without git, this step may fail.
@@ -96,7 +97,7 @@ fn list_entries(disk: &dyn Disk, root: &Path) -> io::Result<Vec<(PathBuf, Entry)
                 let why = format!(
                     "the command runs in a copy of the repository, but {} is larger than {limit} GiB; use a fresh \
                      clone",
-                    root.display()
+                    root.to_text()
                 );
                 return Err(io::Error::other(why));
             }

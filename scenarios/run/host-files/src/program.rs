@@ -10,7 +10,7 @@ use std::process::{Child, Command, ExitStatus};
 use std::time::Duration;
 use std::{env, fmt};
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 
 use crate::signals::Deferral;
 
@@ -129,7 +129,7 @@ impl Program {
             return content(stdout).map_err(system);
         }
         let message = String::from_utf8_lossy(&content(stderr).map_err(system)?).into_owned();
-        let scratch = command.get_current_dir().map(|folder| format!("{}/", folder.display())).unwrap_or_default();
+        let scratch = command.get_current_dir().map(|folder| format!("{}/", folder.to_text())).unwrap_or_default();
         let mut message = message.replace(&scratch, "").trim().to_owned();
         message.retain(|c| !c.is_control() || c == '\n' || c == '\t');
         Err(ProgramError::Failed(self, if message.is_empty() { status.to_string() } else { message }))
@@ -191,7 +191,7 @@ pub fn on_path(name: &str) -> Option<PathBuf> {
 
 fn copy_into(scratch: &Path, path: &Path, content: &[u8]) -> io::Result<()> {
     if !path.components().all(|part| matches!(part, Component::Normal(_))) {
-        return Err(io::Error::other(format!("{} is outside of its folder", path.display())));
+        return Err(io::Error::other(format!("{} is outside of its folder", path.to_text())));
     }
     fs::create_dir_all(scratch.join(path.parent().unwrap_or(path)))?;
     // Where case does not count, a second name must not replace a file that was inspected.

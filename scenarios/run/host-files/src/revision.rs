@@ -10,7 +10,7 @@ use std::ops::Bound::{Included, Unbounded};
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 
 use crate::program::{Call, Program, ProgramError, TIME_LIMIT, brief};
 use crate::{Disk, Entry, Links, RealDisk, TemporaryFile};
@@ -215,7 +215,7 @@ impl Revision {
         let ids = Vec::from_iter(paths.iter().map(|path| &self.blobs[*path].id));
         let sizes = read_sizes(root, commit, &ids)?;
 
-        let names: String = paths.iter().map(|path| format!("{}\0", path.display())).collect();
+        let names: String = paths.iter().map(|path| format!("{}\0", path.to_text())).collect();
         let asked = ["check-attr", "-z", "--stdin", "filter", "working-tree-encoding"];
         let attributes = String::from_utf8_lossy(&run_git(root, &asked, names.as_bytes())?).into_owned();
         let rows = Vec::from_iter(attributes.split_terminator('\0'));
@@ -269,7 +269,7 @@ impl Revision {
                 )));
             }
             Content::Filtered(_) => {
-                let name = path.strip_prefix(&blob.repository).expect("a file is in its repository").display();
+                let name = path.strip_prefix(&blob.repository).expect("a file is in its repository").to_text();
                 let arguments = ["cat-file", "--filters", &format!("--path={name}"), &blob.id];
                 contents.insert(path.to_owned(), run_git(&blob.repository, &arguments, &[]).map_err(io::Error::other)?);
             }

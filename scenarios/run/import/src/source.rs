@@ -6,6 +6,7 @@
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use flate2::read::MultiGzDecoder;
 
 /// Limit on the text of all files together, after decompression. [bytes] Ten times as much memory is needed.
@@ -46,7 +47,7 @@ pub trait Files {
 
     /// What messages call a path.
     fn name(&self, path: &Path) -> String {
-        path.display().to_string()
+        path.to_text()
     }
 
     /// The objects that a folder with a kustomization stands for, as JSON; `None` for other paths.
@@ -164,7 +165,7 @@ impl Reader<'_> {
                 self.sink.skipped();
                 continue;
             }
-            let name = format!("{archive}: {}", path.display());
+            let name = format!("{archive}: {}", path.to_text());
             let content = self.up_to_limit(&name, entry)?;
             self.content(File { name, content, named: false })?;
         }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use inputs::files::{Folder, UserFiles};
 use serde_json::{Map, Value};
 use wavetank_engine::scheduler::config::SchedulerConfiguration;
@@ -33,7 +33,7 @@ pub fn from_script(key: &str, value: &Value, folder: &Folder) -> Result<Schedule
 
 /// Reads a file named on the command line.
 pub fn from_file(files: &UserFiles, path: &Path) -> Result<SchedulerConfiguration, String> {
-    let place = path.display();
+    let place = path.to_text();
     let text = files.read(path).map_err(|problem| format!("cannot read {place}: {problem}"))?;
     SchedulerConfiguration::from_yaml(&text).map_err(|error| format!("{place}: {error}"))
 }

@@ -1,5 +1,6 @@
 //! The settings that a script or page has from its project.
 
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
 
@@ -26,6 +27,6 @@ pub fn is_plain_key(name: &str) -> bool {
 }
 
 pub(crate) fn report(error: &ProjectError) -> Report {
-    let place = Place { file: error.file.display().to_string(), line: error.line.unwrap_or(0), column: 0 };
+    let place = Place { file: error.file.to_text(), line: error.line.unwrap_or(0), column: 0 };
     Report::at(Problem::of(error.cause.diagnostic()), place, &Sources::new())
 }

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use diagnostics::{Diagnostic, Hint};
+use diagnostics::{Diagnostic, Hint, PathText};
 use inputs::files::UserFiles;
 
 use crate::forms::{Form, INDEX, is_scenario};
@@ -39,12 +39,12 @@ impl Script {
         let text = imports::read_text(files, path).map_err(|problem| {
             let file = path.with_extension("rhai");
             let hint = match files.has_folder(path) {
-                true => Some(format!("`wavetank test {}` runs every script of a folder", path.display())),
+                true => Some(format!("`wavetank test {}` runs every script of a folder", path.to_text())),
                 false => {
-                    (!files.has(path) && files.has_file(&file)).then(|| format!("did you mean {}?", file.display()))
+                    (!files.has(path) && files.has_file(&file)).then(|| format!("did you mean {}?", file.to_text()))
                 }
             };
-            Diagnostic::new(format!("cannot read the script {}: {problem}", path.display()))
+            Diagnostic::new(format!("cannot read the script {}: {problem}", path.to_text()))
                 .with_hints(hint.map(Hint::new))
         })?;
         let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
@@ -53,7 +53,7 @@ impl Script {
             None => text,
             Some(form) => form
                 .markdown(files, folder, &name, text)
-                .map_err(|why| format!("cannot read the lesson {}: {why}", path.display()))?,
+                .map_err(|why| format!("cannot read the lesson {}: {why}", path.to_text()))?,
         };
         Ok(Script { name, folder: folder.to_path_buf(), text })
     }

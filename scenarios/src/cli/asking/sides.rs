@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use diagnostics::PathText;
 use host_files::revision::Revision;
 use inputs::files::UserFiles;
 use inputs::render::{self, AtRevision, Base, Commands, Compared, Rendered};
@@ -114,7 +115,7 @@ impl ClusterOptions {
         if let Some(path) = manifests.iter().find(|path| has_commands && *path != Path::new(".")) {
             let why = format!(
                 "{} is not a saved cluster, and with --render the manifests come from its command",
-                path.display()
+                path.to_text()
             );
             return Err(CommandError::user(why).with_hint("name the path in the command of --render instead"));
         }
@@ -146,7 +147,7 @@ impl ClusterOptions {
             None if has_commands => return Err(CommandError::user("with --render, --base must be a git revision")),
             None => render::compare(&files, &manifests, &Base::Paths(named.base), &options)?,
             Some(revision) => {
-                inputs.revision = Some(format!("{} ({})", named.base[0].display(), &revision.commit[..SHORT_COMMIT]));
+                inputs.revision = Some(format!("{} ({})", named.base[0].to_text(), &revision.commit[..SHORT_COMMIT]));
                 let unversioned = revision.unversioned.clone();
                 let changed = revision.changed.clone();
                 let old = UserFiles::on(revision);

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use artifacts::writer;
 use clap::Parser;
+use diagnostics::PathText;
 use wavetank_engine::profiles::NAMES;
 
 use crate::cli::error::{CommandError, ErrorKind};
@@ -68,7 +69,7 @@ fn write_profile_flag(profile: &str) -> Result<String, CommandError> {
     if NAMES.contains(&profile) {
         return Ok(format!("--profile={profile}"));
     }
-    Ok(format!("--profile={}", std::path::absolute(profile)?.display()))
+    Ok(format!("--profile={}", std::path::absolute(profile)?.to_text()))
 }
 
 /// Returns the words that name this cluster.

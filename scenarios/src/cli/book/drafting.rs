@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use ::book::attempt::Attempt;
 use ::book::draft::{self, Course, Draft, Member, Runner};
 use artifacts::lesson::Lesson;
+use diagnostics::PathText;
 use inputs::files::{PROJECT_FILE, UserFiles, common_folder};
 use script::{Checkpoints, Interrupt, Run, Script};
 use simulation::project::ProjectFile;
@@ -35,7 +36,7 @@ impl<'a> Drafting<'a> {
         let root = files.project_root(&project.course_folder().path.join(".")).unwrap_or_else(|| choose_root(&paths));
 
         let describe = |full: &PathBuf| {
-            let path = full.strip_prefix(&root).unwrap_or(full).to_string_lossy().replace('\\', "/");
+            let path = full.strip_prefix(&root).unwrap_or(full).to_text();
             let has_commands = |script: Script| script.is_page() && !has_nothing_to_run(&script.text);
             let is_lesson = full.starts_with(&root) && Script::load(&files, full).is_ok_and(has_commands);
             let rules = project.course_rules().iter().filter(|rule| rule.is_for(&path));
@@ -54,15 +55,15 @@ impl<'a> Drafting<'a> {
         let file = shorten(&self.root.join(PROJECT_FILE));
         let folders = self.sources.iter().filter_map(|source| source.path.parent());
         if let Some(why) = folders.filter_map(|folder| UserFiles::real().why_no_project(&self.root, folder)).next() {
-            return Err(CommandError::user(format!("--converge cannot use a file {}, because {why}", file.display()))
+            return Err(CommandError::user(format!("--converge cannot use a file {}, because {why}", file.to_text()))
                 .with_hint("move the course into a folder of its own, and run `book` there"));
         }
         if !self.can_append("[[course.rules]]\nrun = \"last\"") {
-            return Err(CommandError::user(format!("--converge cannot append rules to {}", file.display()))
+            return Err(CommandError::user(format!("--converge cannot append rules to {}", file.to_text()))
                 .with_hint("in that file, begin each rule with [[course.rules]] instead of writing `rules = [ … ]`"));
         }
 
-        write_stderr(&format!("trying rules for {}", out.join(draft::FILE).display()));
+        write_stderr(&format!("trying rules for {}", out.join(draft::FILE).to_text()));
         let mut runner = self;
         Ok(draft::converge(&self.course, &mut runner))
     }

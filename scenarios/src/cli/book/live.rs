@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use ::book::live::{BUILT, FOLDER};
 use browser::Bundle;
+use diagnostics::PathText;
 use inputs::files::{Inputs, MAX_FILE, MISSING};
 use script::console::Source;
 use script::{Options, Run, Script, Unwatched};
@@ -22,13 +23,13 @@ pub(super) fn built_files(named: Option<&Path>) -> Result<Vec<(String, Vec<u8>)>
     let read = |name: &&str| match artifacts::files::bytes(&folder.join(name), MAX_FILE) {
         Ok(content) => Ok((format!("{FOLDER}/{name}"), content)),
         Err(error) if error == MISSING => Err(missing_simulator(&folder.join(name))),
-        Err(error) => Err(CommandError::user(format!("cannot read {}: {error}", folder.join(name).display()))),
+        Err(error) => Err(CommandError::user(format!("cannot read {}: {error}", folder.join(name).to_text()))),
     };
     BUILT.iter().map(read).collect()
 }
 
 fn missing_simulator(file: &Path) -> CommandError {
-    let message = format!("--live needs the simulator for browsers, and there is no {}", file.display());
+    let message = format!("--live needs the simulator for browsers, and there is no {}", file.to_text());
     CommandError::user(message).with_hint(
         "the wheel and the archive of wavetank include it; `cargo install` does not. \
          In a checkout, scenarios/web/browser/build.sh builds it; \

@@ -19,6 +19,7 @@ use artifacts::charts::Drawings;
 use artifacts::lesson::Lesson;
 use artifacts::{Charts, Output, Place, Source, run_page};
 use clap::Args;
+use diagnostics::PathText;
 use figures::chart_request::DefaultPictures;
 use inputs::files::{InputRecord, PROJECT_FILE, UserFiles};
 use script::page::is_scenario;
@@ -149,7 +150,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
             Ok(made) => made?,
             Err(crash) => {
                 code = CommandError::from(crash).report();
-                print(&format!("{:<14}{}\n", "left out", source.path.display()));
+                print(&format!("{:<14}{}\n", "left out", source.path.to_text()));
                 attempts.push(Attempt::default());
                 continue;
             }
@@ -165,7 +166,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
         };
         // With --converge, omit the details: the decisions at the end summarize them, and the review page has them all.
         let details = if args.converge { String::new() } else { review::text(&chapter.lesson) };
-        print(&format!("{state:<14}{}\n{failed}{details}", source.path.display()));
+        print(&format!("{state:<14}{}\n{failed}{details}", source.path.to_text()));
         site.chapters.push(chapter);
     }
     let draft = advise_author(&mut site, (&drafting, &user_files), &sources, &attempts, converged);
@@ -198,7 +199,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
         output.add(&name, |out| out.write_all(&content));
     }
     let written = output.finish();
-    print(&format!("written       {}\n", out.join("index.html").display()));
+    print(&format!("written       {}\n", out.join("index.html").to_text()));
     print_advice(&site, &out, &drafting.root, drafted.as_ref().map(|_| tried.is_some()));
     if args.converge && !site.decisions.is_empty() {
         print("\nWhat only you can decide:\n");
@@ -224,7 +225,7 @@ fn advise_author(
     for (place, (attempt, source)) in attempts.iter().zip(sources).enumerate() {
         let mut confirmed = corrections::try_corrections(files, attempt, |files| drafting.try_lesson(files, place));
         confirmed.retain(|_| drafting.course.members[place].is_lesson);
-        let decisions = list_decisions(attempt, &shorten(&source.path).to_string_lossy(), &confirmed, remedies);
+        let decisions = list_decisions(attempt, &shorten(&source.path).to_text(), &confirmed, remedies);
         draft.add_choices(place, &decisions);
         site.decisions.extend((!decisions.is_empty()).then_some(decisions));
         all_corrections.extend(confirmed);
@@ -237,19 +238,19 @@ fn advise_author(
 fn print_advice(site: &Site, out: &Path, root: &Path, is_draft_used: Option<bool>) {
     if let Some(name) = site.review_file() {
         let label = if site.needs_review() { "to review" } else { "more pictures" };
-        print(&format!("{label:<14}{}\n", out.join(name).display()));
+        print(&format!("{label:<14}{}\n", out.join(name).to_text()));
     }
     if let Some(is_used) = is_draft_used {
         let file = out.join(draft::FILE);
         let target = shorten(&root.join(PROJECT_FILE));
         let used = if is_used { "; the site was built with it" } else { "" };
-        print(&format!("drafted       {}, to append to {}{used}\n", file.display(), target.display()));
+        print(&format!("drafted       {}, to append to {}{used}\n", file.to_text(), target.to_text()));
     }
     if !site.patch.is_empty() {
         let file = out.join(corrections::FILE);
         let root = shorten(root);
-        let place = if root.as_os_str().is_empty() { String::new() } else { format!(" in {}", root.display()) };
-        print(&format!("corrections   {}, to apply with `git apply`{place}\n", file.display()));
+        let place = if root.as_os_str().is_empty() { String::new() } else { format!(" in {}", root.to_text()) };
+        print(&format!("corrections   {}, to apply with `git apply`{place}\n", file.to_text()));
     }
 }
 

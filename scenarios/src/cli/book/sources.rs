@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use host_files::Entry;
 use inputs::files::{Folder, UserFiles, common_folder};
 use script::page::{Form, is_page, is_scenario};
@@ -33,18 +34,18 @@ pub(in crate::cli) fn find(paths: &[PathBuf]) -> Result<Vec<Found>, CommandError
                 walk(&UserFiles::real().of_script(path, true).folder(path), Path::new(""), &mut found)?;
             }
         } else if !path.exists() {
-            let message = format!("there is no file or folder {}", path.display());
+            let message = format!("there is no file or folder {}", path.to_text());
             return Err(CommandError::user(message).with_hints(hint_for_missing(path)));
         } else if is_source(path) {
             let folder = path.canonicalize().ok().and_then(|path| Some(path.parent()?.file_name()?.to_owned()));
             let name = folder.filter(|_| is_index(path)).map(|folder| folder.to_string_lossy().into_owned());
             found.push(Found { path: path.clone(), name });
         } else {
-            let message = format!("{} is neither a lesson (*.md) nor a script (*.rhai)", path.display());
+            let message = format!("{} is neither a lesson (*.md) nor a script (*.rhai)", path.to_text());
             return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
         }
         if found.len() == before {
-            let message = format!("there is no lesson (*.md) or script (*.rhai) in {}", path.display());
+            let message = format!("there is no lesson (*.md) or script (*.rhai) in {}", path.to_text());
             return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
         }
     }
@@ -108,7 +109,7 @@ fn walk(named: &Folder, below: &Path, found: &mut Vec<Found>) -> Result<(), Comm
             _ if !is_source(&path) => {}
             Ok(Entry::File { .. }) => paths.push(path),
             Ok(_) => {}
-            Err(why) => write_stderr(&format!("warning: {} is left out: {why}", path.display())),
+            Err(why) => write_stderr(&format!("warning: {} is left out: {why}", path.to_text())),
         }
     }
     // The steps of a scenario are one chapter, and any other `index.json` is none.

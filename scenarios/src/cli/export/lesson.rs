@@ -8,6 +8,7 @@ use ::book::review;
 use artifacts::lesson::{Lesson, Part};
 use artifacts::stored::Stored;
 use artifacts::writer::{self, Batch};
+use diagnostics::PathText;
 use figures::chart_request::DefaultPictures;
 use wavetank_reports::export::markdown::Picture;
 
@@ -33,7 +34,7 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
         (Some(path), _) => {
             return Err(CommandError::user(format!(
                 "{} ends with neither .md nor .pdf, and is not a folder",
-                path.display()
+                path.to_text()
             )));
         }
     };
@@ -61,7 +62,7 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
     let own = stem(&place);
     let within = |name: &str| format!("{own}/{name}");
     let address = |name: &str| {
-        if is_terminal(&path) { run.folder().join(within(name)).display().to_string() } else { within(name) }
+        if is_terminal(&path) { run.folder().join(within(name)).to_text() } else { within(name) }
     };
     let marp = deck.marp(&address)?;
 

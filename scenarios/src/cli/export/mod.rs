@@ -11,6 +11,7 @@ use artifacts::lesson::{Lesson, LessonError, Part};
 use artifacts::stored::Stored;
 use artifacts::writer::Batch;
 use clap::{Args, ValueEnum};
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use script::page::is_scenario;
 use wavetank_engine::objects::json;
@@ -82,7 +83,7 @@ const CHARTS: [(&str, &str); 1] = [("timeline.svg", "Timeline: what the run show
 /// Runs the command.
 pub(super) fn export(args: &ExportArgs) -> CommandResult {
     let (files, code) = exported(args)?;
-    files.iter().for_each(|path| print(&format!("written       {}\n", path.display())));
+    files.iter().for_each(|path| print(&format!("written       {}\n", path.to_text())));
     Ok(code)
 }
 
@@ -187,7 +188,7 @@ fn fill(run: &Stored, format: Format, path: &Path, page: &str, out: &mut dyn Wri
     let plain = |result: io::Result<()>| match result {
         // As with `| head`.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        other => other.map_err(|error| CommandError::user(format!("cannot write {}: {error}", path.display()))),
+        other => other.map_err(|error| CommandError::user(format!("cannot write {}: {error}", path.to_text()))),
     };
     match format {
         Format::Markdown => plain(out.write_all(page.as_bytes())),
@@ -241,7 +242,7 @@ fn is_terminal(path: &Path) -> bool {
 fn link(run: &Stored, page: &Path, file: &str) -> String {
     match beside(run, page) {
         true => file.to_owned(),
-        false if is_terminal(page) => run.folder().join(file).display().to_string(),
+        false if is_terminal(page) => run.folder().join(file).to_text(),
         false => format!("{}/{file}", stem(page)),
     }
 }

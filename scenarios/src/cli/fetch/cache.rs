@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use artifacts::writer;
+use diagnostics::PathText;
 use host_files::{Disk, RealDisk};
 use inputs::files::{MAX_FILE, UserFiles};
 use simulation::web::{CHECKSUMS, Checksums, sha256};
@@ -27,7 +28,7 @@ impl Cache {
         if let Some(link) = [folder.clone()].into_iter().chain(own).find(|path| path.is_symlink()) {
             return Err(CommandError::user(FetchError::Link(link)));
         }
-        let damaged = |_| format!("{} is damaged; remove its folder", folder.join(CHECKSUMS).display());
+        let damaged = |_| format!("{} is damaged; remove its folder", folder.join(CHECKSUMS).to_text());
         let checksums = Checksums::read(&UserFiles::real().folder(&folder)).map_err(damaged)?;
         Ok(Cache { folder, checksums, accepts_changes })
     }

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use artifacts::writer::{WriteError, relative};
 use clap::Args;
+use diagnostics::PathText;
 use go::humanize::counted;
 use host_files::RealDisk;
 use host_files::program::{Program, ProgramError, on_path};
@@ -80,7 +81,7 @@ enum FetchError {
     Html,
     #[error("the download differs from its checksum in {CHECKSUMS}; --update accepts it")]
     Differs,
-    #[error("{} is a symlink, and downloads are not written through symlinks", .0.display())]
+    #[error("{} is a symlink, and downloads are not written through symlinks", .0.to_text())]
     Link(PathBuf),
     #[error(transparent)]
     Download(#[from] DownloadError),
@@ -114,7 +115,7 @@ pub(super) fn fetch(args: &FetchArgs) -> CommandResult {
 fn fetch_for_manifests(args: &FetchArgs, paths: &[PathBuf]) -> CommandResult {
     let files = UserFiles::real();
     if let Some(path) = paths.iter().find(|path| !files.has(path) && args.base.is_none()) {
-        let message = format!("{}: no such file or directory", path.display());
+        let message = format!("{}: no such file or directory", path.to_text());
         return Err(CommandError::user(message).with_hints(super::mix_ups::hint_for_missing(path)));
     }
     args.allowed.apply()?;

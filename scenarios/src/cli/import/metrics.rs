@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
-use diagnostics::Hint;
+use diagnostics::{Hint, PathText};
 use inputs::files::{UserFiles, decode};
 use profile_fit::{Metrics, fit_profile};
 use serde_json::json;
@@ -37,7 +37,7 @@ pub(super) fn import_metrics(args: &ImportArgs) -> CommandResult {
     }
     match &args.output {
         _ if args.json => print_json(&json!(fit.comparison)),
-        Some(path) => print(&format!("{}written  {}\n", fit.comparison, path.display())),
+        Some(path) => print(&format!("{}written  {}\n", fit.comparison, path.to_text())),
         None => print(&format!("{}Add `-o profile.toml` to write the profile.\n", fit.comparison)),
     }
     Ok(FINE)
@@ -69,5 +69,5 @@ fn list_folder(files: &UserFiles, folder: &Path) -> Result<Vec<PathBuf>, Command
 }
 
 fn describe_unreadable(path: &Path, why: impl Display) -> CommandError {
-    CommandError::user(format!("cannot read {}: {why}", path.display()))
+    CommandError::user(format!("cannot read {}: {why}", path.to_text()))
 }

@@ -5,6 +5,7 @@ use std::fs::{File, TryLockError};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use https::Server;
 use https::access::{Access, MARK};
 use tempfile::NamedTempFile;
@@ -78,13 +79,13 @@ impl CredentialFile {
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         if File::open(&path).is_ok_and(|old| matches!(old.try_lock(), Err(TryLockError::WouldBlock))) {
             let help = "stop that cluster, or choose another file with --kubeconfig";
-            return Err(CommandError::user(format!("{} belongs to a cluster that is running: {help}", path.display())));
+            return Err(CommandError::user(format!("{} belongs to a cluster that is running: {help}", path.to_text())));
         }
         if path.exists() && !artifacts::files::read(&path).is_ok_and(|old| old.starts_with(MARK)) {
             let help = "it was not written by wavetank, or has been changed; choose another file with --kubeconfig";
-            return Err(CommandError::user(format!("{} exists: {help}", path.display())));
+            return Err(CommandError::user(format!("{} exists: {help}", path.to_text())));
         }
-        let wrong = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
+        let wrong = |error: std::io::Error| format!("cannot write {}: {error}", path.to_text());
         let mut file = NamedTempFile::new_in(path.parent().unwrap_or(Path::new("."))).map_err(wrong)?;
         file.write_all(text.as_bytes()).map_err(wrong)?;
         // Some file systems have no locks.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use ::inputs::files::{InputRecord, Inputs, UserFiles};
+use diagnostics::PathText;
 use rayon::prelude::*;
 use sweep::copy::Copies;
 use sweep::inputs;
@@ -55,11 +56,11 @@ pub(super) fn check_results(prepared: &mut Prepared, results: &Results, all: &[T
     for source in &results.sources {
         let same = prepared.header.check_same_runs(&source.header);
         same.map_err(|why| {
-            CommandError::user(format!("the results in {} {why}", source.path.display())).with_hint(HINT)
+            CommandError::user(format!("the results in {} {why}", source.path.to_text())).with_hint(HINT)
         })?;
     }
     let Some(name) = changed else { return Ok(()) };
-    let message = format!("the results in {} were made before {name} was changed", prepared.folder.display());
+    let message = format!("the results in {} were made before {name} was changed", prepared.folder.to_text());
     Err(CommandError::user(message).with_hint(HINT))
 }
 

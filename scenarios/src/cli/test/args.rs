@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
+use diagnostics::PathText;
 use regex::Regex;
 use script::Options;
 use simulation::duration::{self, Nanos};
@@ -133,12 +134,12 @@ impl TestArgs {
             ));
         }
         if out.is_dir() {
-            return Err(CommandError::user(format!("cannot write the report to {}: it is a folder", out.display())));
+            return Err(CommandError::user(format!("cannot write the report to {}: it is a folder", out.to_text())));
         }
         if !folder_of(out).is_dir() {
             return Err(CommandError::user(format!(
                 "cannot write the report to {}: its folder does not exist",
-                out.display()
+                out.to_text()
             )));
         }
         Ok(())
@@ -174,7 +175,7 @@ impl TestArgs {
         flags.extend(self.set.iter().map(|(name, value)| format!("--set={name}={value}")));
         flags.extend(self.profile.iter().map(|name| format!("--profile={name}")));
         flags.extend(further);
-        flags.extend(self.common.allowed.folders().iter().map(|folder| format!("--allow-read={}", folder.display())));
+        flags.extend(self.common.allowed.folders().iter().map(|folder| format!("--allow-read={}", folder.to_text())));
         flags.extend(self.common.allowed.programs().iter().map(|program| format!("--allow-run={program}")));
 
         let mut words = vec![command];

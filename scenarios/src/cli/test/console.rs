@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use diagnostics::PathText;
 use go::humanize::counted;
 use simulation::assumptions::{Assumption, Assumptions};
 
@@ -43,7 +44,7 @@ impl Console {
         details.extend(outcome.warning_lines());
 
         let seconds = outcome.took.as_secs_f64();
-        self.say(&format!("{word} {} ({seconds:.2} s){stable}\n{}", outcome.path.display(), indented(&details)));
+        self.say(&format!("{word} {} ({seconds:.2} s){stable}\n{}", outcome.path.to_text(), indented(&details)));
     }
 
     pub fn annotate(&self, outcome: &Outcome) {
@@ -102,7 +103,7 @@ fn assumption_lines(outcomes: &[Outcome]) -> String {
     let with_tests = |assumption: &Assumption| {
         let is_same = |other: &Assumption| other.id == assumption.id && other.subject == assumption.subject;
         let mut tests = outcomes.iter().filter(|outcome| outcome.assumptions.all().iter().any(is_same));
-        let first = tests.next().expect("a test has made it").path.display();
+        let first = tests.next().expect("a test has made it").path.to_text();
         match tests.count() {
             0 => format!("{} (in {first})", assumption.text()),
             others => format!("{} (in {first} and {})", assumption.text(), counted(others, "other test")),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use artifacts::{RUN, files, snapshot, writer};
+use diagnostics::PathText;
 use host_files::Entry;
 use inputs::files::{Folder, Refusal, UserFiles};
 use script::page::{is_marked, is_page, is_scenario};
@@ -53,12 +54,12 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, CommandError> {
             false if path.is_file() => {
                 let message = format!(
                     "{} is not a script or a lesson: the name must end in .rhai, .md, .mdx or .adoc",
-                    path.display()
+                    path.to_text()
                 );
                 return Err(CommandError::user(message).with_hints(hints_for_manifests(path)));
             }
             false => {
-                let message = format!("there is no file or folder {}", path.display());
+                let message = format!("there is no file or folder {}", path.to_text());
                 return Err(CommandError::user(message).with_hints(hint_for_missing(path)));
             }
         }
@@ -66,7 +67,7 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, CommandError> {
     if found.scripts.is_empty() && found.refused.is_empty() {
         // The hint about snapshot tests comes first.
         let hints = paths.iter().take(1).flat_map(|path| hints_for_manifests(path).into_iter().rev());
-        let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
+        let paths: Vec<String> = paths.iter().map(|path| path.to_text()).collect();
         let message = format!("there is no script (*.rhai) or lesson for wavetank (*.md) in {}", paths.join(", "));
         return Err(CommandError::user(message).with_hints(hints));
     }
@@ -109,7 +110,7 @@ fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), CommandEr
         match entry {
             Err(why) if is_script(&path) => found.refused.push((path, why)),
             Err(why) if is_searched || is_page(&name) => {
-                write_stderr(&format!("warning: {} is left out: {why}", path.display()));
+                write_stderr(&format!("warning: {} is left out: {why}", path.to_text()));
             }
             Err(_) => {}
             Ok(Entry::Folder) if is_searched => walk(named, &below.join(path.file_name().unwrap_or_default()), found)?,

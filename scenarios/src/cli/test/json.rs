@@ -1,5 +1,6 @@
 //! The results as JSON.
 
+use diagnostics::PathText;
 use serde_json::{Value, json};
 
 use super::outcome::{Outcome, Verdict};
@@ -24,7 +25,7 @@ fn entry(outcome: &Outcome) -> Value {
     };
     let seeds = outcome.seeds.as_ref();
     json!({
-        "path": outcome.path.display().to_string(),
+        "path": outcome.path.to_text(),
         "result": result,
         "wall_seconds": outcome.took.as_secs_f64(),
         "message": outcome.failure().map(|failure| &failure.text),
@@ -32,6 +33,6 @@ fn entry(outcome: &Outcome) -> Value {
         "failed_commands": outcome.failed_commands,
         "no_effect": outcome.no_effect,
         "seeds": seeds.map(|seeds| json!({"passed": seeds.passed, "failed": seeds.failed, "flaky": outcome.is_flaky()})),
-        "run": outcome.run_folder.as_ref().map(|folder| folder.display().to_string()),
+        "run": outcome.run_folder.as_ref().map(|folder| folder.to_text()),
     })
 }

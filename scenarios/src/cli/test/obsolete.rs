@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use artifacts::{snapshot, writer};
+use diagnostics::PathText;
 
 use super::args::Unreferenced;
 use super::console::Console;
@@ -30,7 +31,7 @@ impl Obsolete {
     }
 
     pub fn handle(&self, action: Unreferenced, console: &Console) -> Result<(), Failure> {
-        let path = self.path.display();
+        let path = self.path.to_text();
         match action {
             Unreferenced::Warn => console.warn(&format!("the snapshot {path} has no script")),
             Unreferenced::Delete if self.is_certain => {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use diagnostics::PathText;
 use script::notices::FailedCommand;
 use script::{NoEffect, Notices};
 use simulation::assumptions::Assumptions;
@@ -88,7 +89,7 @@ pub(super) fn exit_code(outcomes: &[Outcome]) -> u8 {
 
 /// A path as filters and reports have it on every system.
 pub(super) fn with_slashes(path: &Path) -> String {
-    path.display().to_string().replace('\\', "/")
+    path.to_text().replace('\\', "/")
 }
 
 #[cfg(test)]

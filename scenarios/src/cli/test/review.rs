@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 
+use diagnostics::PathText;
 use script::Interrupt;
 
 use super::console::{Console, indented};
@@ -30,7 +31,7 @@ impl<'a> Review<'a> {
         }
 
         while !self.has_ended {
-            self.console.say(&format!("{}: [a]ccept, [r]eject, show the whole [d]iff, or [q]uit? ", test.display()));
+            self.console.say(&format!("{}: [a]ccept, [r]eject, show the whole [d]iff, or [q]uit? ", test.to_text()));
             match self.answer().as_deref() {
                 Some("a" | "accept" | "y" | "yes") => return true,
                 Some("r" | "reject" | "n" | "no" | "s" | "skip" | "") => return false,

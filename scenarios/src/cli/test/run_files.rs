@@ -6,6 +6,7 @@ use artifacts::charts::Drawings;
 use artifacts::recipe::Recipe;
 use artifacts::writer::{self, Readers};
 use artifacts::{Format, Place, RUN, Written};
+use diagnostics::PathText;
 use figures::chart_request::Source;
 use script::{Options, Run, Script};
 use simulation::session::Session;
@@ -32,7 +33,7 @@ pub(super) fn keep(script: &Script, options: &Options, run: &Run, outcome: &mut 
     let written = write(&place, script, run)
         .unwrap_or_else(|error| Written { problems: vec![error.to_string()], ..Written::default() });
     for problem in &written.problems {
-        console.warn(&format!("the run of {} is not saved: {problem}", outcome.path.display()));
+        console.warn(&format!("the run of {} is not saved: {problem}", outcome.path.to_text()));
     }
     if !written.problems.is_empty() {
         return;
@@ -48,7 +49,7 @@ pub(super) fn keep(script: &Script, options: &Options, run: &Run, outcome: &mut 
     // After a crash, the session may be in the middle of an event.
     let object = panics::contain(|| object_to_ask_about(run.session.as_ref()?, &failure.text)).ok().flatten();
 
-    failure.append(&format!("the transcript and the trace are in {}\n", folder.display()));
+    failure.append(&format!("the transcript and the trace are in {}\n", folder.to_text()));
     if let Some(object) = object {
         failure.append(&format!("  wavetank why {object} --run {run_word}\n"));
     }

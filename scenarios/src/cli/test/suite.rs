@@ -1,5 +1,6 @@
 //! Acts on the result of each test, in order: writes what is to be kept, and prints the result.
 
+use diagnostics::PathText;
 use rayon::ThreadPool;
 use script::Interrupt;
 
@@ -57,7 +58,7 @@ impl<'a> Suite<'a> {
         for test in tests {
             let trial = if test.seeds.is_empty() { trials.next() } else { flaky::combine(test, trials, self.args) };
             let Some(trial) = trial else {
-                assert!(self.signal.signal().is_some(), "{} has no result", test.path.display());
+                assert!(self.signal.signal().is_some(), "{} has no result", test.path.to_text());
                 return;
             };
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use artifacts::snapshot::{self, Snapshot};
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use script::outline::Item;
 use script::page::HOLDS_BEFORE;
@@ -136,10 +137,10 @@ impl Check<'_> {
         let Some(stored) = stored.map_err(Failure::error)? else {
             self.trial.change = Some(Change::Snapshot { new, diff: None });
             let file = snapshot::file(Path::new(&self.script.name));
-            return Err(Failure::new(Kind::Failed, format!("there is no snapshot {} yet", file.display())));
+            return Err(Failure::new(Kind::Failed, format!("there is no snapshot {} yet", file.to_text())));
         };
         let Some(difference) = snapshot::difference(&stored.snapshot, &new) else {
-            let path = self.test.path.display();
+            let path = self.test.path.to_text();
             let warning = |line| format!("{path}: not compared, because other pods were on the node: {line}");
             self.trial.warnings.extend(snapshot::excused(&stored.snapshot, &new).into_iter().map(warning));
             return Ok(if stored.version < snapshot::VERSION { Verdict::PassedOld } else { Verdict::Passed });
@@ -158,7 +159,7 @@ impl Check<'_> {
 
         let down = names(down.map(|workload| workload.subject.to_string()));
         if !down.is_empty() {
-            let path = self.test.path.display();
+            let path = self.test.path.to_text();
             self.trial.warnings.push(format!("{path}: the recorded run has an outage: no pod of {down} was available"));
         }
     }
@@ -173,14 +174,14 @@ impl Check<'_> {
             let has_printed = page_run.outcomes.values().any(|outcome| !outcome.output.trim().is_empty());
             let of_blocks = (has_printed && run.checks.passed == 0).then(|| "outputs; --update writes them".to_owned());
             if let Some(outputs) = inline_outputs(page_run).or(of_blocks) {
-                let path = self.test.path.display();
+                let path = self.test.path.to_text();
                 self.trial.warnings.push(format!("{path}: no output was compared. The lesson does not show {outputs}"));
             }
         }
 
         if !self.update {
             for sentence in list_warnings(page_run) {
-                self.trial.warnings.push(format!("{}: {sentence}", self.test.path.display()));
+                self.trial.warnings.push(format!("{}: {sentence}", self.test.path.to_text()));
             }
         }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 
-use diagnostics::Place;
+use diagnostics::{PathText, Place};
 use inputs::files::UserFiles;
 use page::{Directive, Page, Step, UrlFinder, UrlUse};
 use script::Script;
@@ -47,7 +47,7 @@ pub(super) fn find(paths: &[PathBuf], given: &[String]) -> (Vec<Named>, Vec<Comm
         if sources.is_empty() {
             errors.push(CommandError::user(format!(
                 "there is no lesson (*.md) or script (*.rhai) in {}",
-                path.display()
+                path.to_text()
             )));
         }
         errors.extend(sources.iter().filter_map(|source| add(&files, source, given, &mut all).err()));
@@ -194,7 +194,7 @@ impl Reader {
 
     /// Reads commands that begin in a line of a file.
     fn read(&mut self, text: &str, file: &Path, line: usize) {
-        let file = file.strip_prefix(".").unwrap_or(file).display();
+        let file = file.strip_prefix(".").unwrap_or(file).to_text();
         for (offset, url, used) in self.finder.find(text) {
             self.found.push(Mention { url, used: Some(used), place: format!("{file}:{}", line + offset) });
         }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, WriteError, relative};
+use diagnostics::PathText;
 use go::humanize::counted_with_commas;
 use inputs::files::UserFiles;
 use page::UrlUse;
@@ -31,7 +32,7 @@ pub(super) struct Saver {
 enum SaveError {
     #[error("only an http or https URL whose path is a valid file name can be saved in _urls")]
     NoPlace,
-    #[error("{} is a link, and downloads are not written through links", .0.display())]
+    #[error("{} is a link, and downloads are not written through links", .0.to_text())]
     Link(PathBuf),
     #[error("the limit of {} MiB for one command is reached; run it again", MAX_TOTAL >> 20)]
     TooMuch,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use check::shrink::{Conclusion, Context, Cost, Selection, Shrinking, VERB};
+use diagnostics::PathText;
 use serde::Serialize;
 use simulation::assumptions::Assumptions;
 use verdict::text::host;
@@ -135,7 +136,7 @@ fn write_command(
         words.push(word(if is_unique { host(name) } else { name }));
     }
 
-    words.extend(args.from.iter().map(|path| format!("--cluster {}", word(&path.display().to_string()))));
+    words.extend(args.from.iter().map(|path| format!("--cluster {}", word(&path.to_text()))));
     words.extend(args.cluster.list_words());
     if had_autoscaler {
         words.push("--autoscaler off".to_owned());

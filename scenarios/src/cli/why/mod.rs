@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use artifacts::stored::Stored;
 use artifacts::writer;
 use clap::{Args, ValueEnum};
-use diagnostics::Hint;
+use diagnostics::{Hint, PathText};
 use figures::chart_request::Source;
 use simulation::target::{Target, select_for_story};
 use wavetank_engine::kernel::Duration;
@@ -151,7 +151,7 @@ pub(super) fn why(args: &WhyArgs) -> CommandResult {
 
 fn to_explain(args: &WhyArgs) -> Result<ExplainArgs, CommandError> {
     if let Some(path) = args.files.iter().find(|path| !is_picture(path)) {
-        let message = format!("-o {}: with --scheduling, the name must end in .svg or .png", path.display());
+        let message = format!("-o {}: with --scheduling, the name must end in .svg or .png", path.to_text());
         return Err(CommandError::user(message).with_hint("to save the text, use `> FILE`"));
     }
     Ok(ExplainArgs {
@@ -160,7 +160,7 @@ fn to_explain(args: &WhyArgs) -> Result<ExplainArgs, CommandError> {
         attempt: args.attempt,
         run: args.run.clone(),
         older_run: args.older_run.clone(),
-        output: args.files.clone(),
+        output: args.files.iter().cloned().map(super::explain::PictureFile).collect(),
         svg: None,
         png: None,
         dark: args.dark,
@@ -185,7 +185,7 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
         Some(path) => {
             writer::write(path, bytes)?;
             match (args.json, is_picture(path)) {
-                (false, _) => Ok(format!("written       {}\n", path.display())),
+                (false, _) => Ok(format!("written       {}\n", path.to_text())),
                 (true, true) => asked.write_json(),
                 (true, false) => Ok(String::new()),
             }

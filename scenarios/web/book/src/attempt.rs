@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use artifacts::lesson::{Command, Ending, Lesson, Verdict};
+use diagnostics::PathText;
 use script::Run;
 use script::page::causes::{Owner, Prerequisite, Remedy, Seen, Sighting};
 use simulation::session::workstation::ImageBuild;
@@ -113,7 +114,7 @@ fn prefix_places(lesson: &mut Lesson, folder: &Path) {
     if folder.as_os_str().is_empty() {
         return;
     }
-    let prefix = format!("{}/", folder.display());
+    let prefix = format!("{}/", folder.to_text());
     for command in lesson.commands_mut() {
         command.place.insert_str(0, &prefix);
         command.expected.iter_mut().for_each(|expected| expected.place.insert_str(0, &prefix));

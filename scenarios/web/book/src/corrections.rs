@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use artifacts::lesson::{Command, Ending};
+use diagnostics::PathText;
 use inputs::files::{MAX_FILE, UserFiles};
 use similar::TextDiff;
 
@@ -38,7 +39,7 @@ pub fn write_patch(files: &UserFiles, corrections: &[Correction], root: &Path) -
     for (path, (written, corrected)) in apply(files, corrections) {
         let Ok(name) = path.strip_prefix(root) else { continue };
         // git ends a name that has spaces with a tab.
-        let name = name.to_string_lossy().replace('\\', "/");
+        let name = name.to_text();
         let end = if name.contains(' ') { "\t" } else { "" };
         let diff = TextDiff::from_lines(&written, &corrected);
         patch += &diff.unified_diff().header(&format!("a/{name}{end}"), &format!("b/{name}{end}")).to_string();

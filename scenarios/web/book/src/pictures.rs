@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::lesson::{Lesson, Part};
 use artifacts::own_figures::{needs_svg, restore_background};
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use script::{Run, SAVED};
 use wavetank_reports::canvas;
@@ -80,7 +81,7 @@ pub fn find(lesson: &Lesson, folder: &Path, run: Option<&Run>) -> (Vec<Picture>,
 fn name_in_site(path: &str) -> String {
     let parts = path.split('/').filter(|part| !matches!(*part, "" | "." | ".."));
     let path: PathBuf = std::iter::once(FOLDER).chain(parts).collect();
-    path.to_string_lossy().replace('\\', "/")
+    path.to_text()
 }
 
 #[cfg(test)]

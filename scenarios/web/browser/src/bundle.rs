@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use diagnostics::PathText;
 use host_files::MemoryDisk;
 use inputs::files::{Inputs, Refusal, Secrets, UserFiles, common_folder, copies};
 use script::console::Source;
@@ -69,7 +70,7 @@ impl Bundle {
 
         let mut taken = Vec::new();
         for (path, file) in copied.into_iter().filter(|(path, _)| !is_hidden(&below(path))) {
-            let path = below(&path).to_string_lossy().replace('\\', "/");
+            let path = below(&path).to_text();
             let file = file.map_err(|why| BundleError::Unreadable(path.clone(), why))?;
             let has_secrets = file.secrets == Secrets::Kept;
             taken.push(File { path, content: STANDARD.encode(file.content), executable: file.executable, has_secrets });

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use diagnostics::PathText;
 use inputs::real_controllers::Times;
 use serde_json::{Value, json};
 use simulation::duration;
@@ -35,7 +36,7 @@ impl Case<'_> {
 impl FaultGroup<'_> {
     pub fn text(&self) -> String {
         let first = &self.cases[0];
-        let path = |file: &Option<PathBuf>| Vec::from_iter(file.iter().map(|file| file.display().to_string()));
+        let path = |file: &Option<PathBuf>| Vec::from_iter(file.iter().map(|file| file.to_text()));
         let lines = first.log().into_iter().map(|(at, line)| format!("{:>8.3} s  {}", at as f64 / 1e9, plain(&line)));
         let mut sections = vec![
             ("fault", vec![first.fault.to_string()]),

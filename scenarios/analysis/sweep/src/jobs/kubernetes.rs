@@ -7,7 +7,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use inputs::files::InputRecord;
 use script::Script;
 use serde_json::{Value, json};
@@ -97,10 +97,10 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     }
     let yaml = objects.each_ref().map(api::yaml_text).join("---\n");
     write(sweep, FOLDER, [(MANIFEST, yaml), (FETCH, fetch_script(job, &cluster, &results))])?;
-    let file = quoted(&manifest.to_string_lossy());
+    let file = quoted(&manifest.to_text());
     let create = format!("kubectl create -f {file}");
     let merge = [vec!["wavetank".to_owned(), "merge".to_owned(), job.folder.clone()], job.merge.clone()].concat();
-    let fetch_and_merge = format!("sh {} && {}", quoted(&fetch.to_string_lossy()), shell(&merge));
+    let fetch_and_merge = format!("sh {} && {}", quoted(&fetch.to_text()), shell(&merge));
     let report = format!("report     {fetch_and_merge}\n");
     if args.dry_run {
         (sweep.print)(&format!("submit     {create}\n{report}"));
@@ -288,7 +288,7 @@ mkdir -p results
 {kubectl} cp {name}:{results}/results results
 ",
         job_name = job.name,
-        directory = quoted(&Path::new(&job.directory).join(&job.folder).to_string_lossy()),
+        directory = quoted(&Path::new(&job.directory).join(&job.folder).to_text()),
         kubectl = kubectl(cluster),
         pod = api::yaml_text(&pod),
     )

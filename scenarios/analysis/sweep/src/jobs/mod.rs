@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::Batch;
 use clap::{Args, ValueEnum};
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use script::{Interrupt, Script};
 use simulation::duration;
 
@@ -217,7 +217,7 @@ fn write(sweep: &Sweep<'_>, folder: &str, files: [(&str, String); 2]) -> Result<
     let mut lines = String::new();
     for (name, text) in files {
         let path = batch.add(&format!("{folder}/{name}"), text).map_err(|error| error.diagnostic())?;
-        lines += &format!("written    {}\n", path.display());
+        lines += &format!("written    {}\n", path.to_text());
     }
 
     batch.finish().map_err(|error| error.diagnostic())?;
@@ -234,7 +234,7 @@ fn stopped(sweep: &Sweep<'_>, command: &str) -> Handed {
 /// Batch scripts and manifests are text.
 fn utf8(path: &Path) -> Result<String, String> {
     let text = path.to_str().map(str::to_owned);
-    text.ok_or_else(|| format!("{} is not UTF-8; a batch script cannot name it", path.display()))
+    text.ok_or_else(|| format!("{} is not UTF-8; a batch script cannot name it", path.to_text()))
 }
 
 /// The name of a folder as a DNS label, with room for what Kubernetes appends.

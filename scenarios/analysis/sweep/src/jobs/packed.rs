@@ -9,7 +9,7 @@ use std::{fs, io};
 use ::inputs::files::without_dots;
 use artifacts::{files, relative};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use host_files::RealDisk;
 use serde_json::{Map, Value, json};
 
@@ -64,7 +64,7 @@ impl Packed {
         let mut files = BTreeMap::new();
         let mut executable = BTreeSet::new();
         for path in &paths {
-            let content = files::bytes(path, READ).map_err(|why| format!("cannot read {}: {why}", path.display()))?;
+            let content = files::bytes(path, READ).map_err(|why| format!("cannot read {}: {why}", path.to_text()))?;
             files.insert(below(path)?, content);
         }
         for (name, file) in &copies.files {

@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use super::programs::{Waited, printed, refused, start, wait};
 use super::words::{quoted, shell};
 use super::{ClusterArgs, Handed, Job, Sweep, stopped, write};
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use simulation::number::counted;
 
 /// Folder for scripts and log files, within that of the results.
@@ -87,7 +87,7 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
         let help = "choose a folder without % with --out";
         return Err(Diagnostic::new(format!(
             "Slurm treats the % in {} as a pattern, and writes no log files there; {help}",
-            whole.display()
+            whole.to_text()
         )));
     }
     let parts = sweep_script(job, &program, &args.sbatch);
@@ -96,7 +96,7 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     let only_id = if is_remote { " | cut -d';' -f1" } else { "" };
     let by_hand = format!(
         "cd {} && sbatch --dependency=afterany:$(sbatch --parsable {SWEEP}{only_id}) {MERGE}",
-        quoted(&folder.to_string_lossy())
+        quoted(&folder.to_text())
     );
     if args.dry_run {
         (sweep.print)(&format!("submit     {by_hand}\n"));
@@ -180,9 +180,9 @@ fn submitted(job: &Job, array: &Submitted<'_>, merge: Option<&str>, folder: &Pat
     };
     line("watch", format!("{} --jobs={}", array.command("squeue"), jobs.join(",")));
     line("stop", format!("{} {}", array.command("scancel"), jobs.join(" ")));
-    line("log files", folder.join("*.log").display().to_string());
+    line("log files", folder.join("*.log").to_text());
     if merge.is_some() {
-        line("report", folder.join(MERGE_LOG).display().to_string());
+        line("report", folder.join(MERGE_LOG).to_text());
     }
     text
 }

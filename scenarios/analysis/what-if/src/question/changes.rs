@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use change::manifest::subject;
 use change::{Change, Proposal, Side};
+use diagnostics::PathText;
 use import::Saved;
 use inputs::files::UserFiles;
 use inputs::render::{self, Rendered, Tool};
@@ -137,7 +138,7 @@ pub fn expect_objects(side: Side, path: &Path) -> Result<Side, QuestionError> {
 }
 
 pub(super) fn no_objects(path: &Path) -> QuestionError {
-    QuestionError::Unreadable(format!("{}: no Kubernetes objects found", path.display()))
+    QuestionError::Unreadable(format!("{}: no Kubernetes objects found", path.to_text()))
 }
 
 /// The objects of a cluster that words such as `pdb/web` name.

@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::PathBuf;
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use script::Run;
 use script::page::UnplacedExcerpt;
 use script::page::causes::Cause;
@@ -221,13 +221,13 @@ impl LessonError {
     #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
-            LessonError::NoTranscript(folder) => Diagnostic::new(format!("{} has no transcript.txt", folder.display()))
+            LessonError::NoTranscript(folder) => Diagnostic::new(format!("{} has no transcript.txt", folder.to_text()))
                 .with_hint("`wavetank run SCRIPT` writes one, unless --format leaves it out"),
             LessonError::Damaged(file, why) => {
-                Diagnostic::new(format!("{} is damaged: {why}", file.display())).with_hint("run the lesson again")
+                Diagnostic::new(format!("{} is damaged: {why}", file.to_text())).with_hint("run the lesson again")
             }
             LessonError::Newer(file) => {
-                Diagnostic::new(format!("{} was written by a newer version of wavetank", file.display()))
+                Diagnostic::new(format!("{} was written by a newer version of wavetank", file.to_text()))
             }
         }
     }

@@ -35,6 +35,7 @@ mod version_3;
 
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use script::{Options, Run};
 pub use simulation::history::{History, ObjectHistories, Recorder, SETTLING, Subject};
 
@@ -133,7 +134,7 @@ impl Snapshot {
     pub fn read(script: &Path, run: &Run) -> Result<Option<Stored>, String> {
         let path = file(script);
         if let Some(text) = read(&path)? {
-            let (snapshot, version) = parse(&text).map_err(|problem| format!("{}: {problem}", path.display()))?;
+            let (snapshot, version) = parse(&text).map_err(|problem| format!("{}: {problem}", path.to_text()))?;
             return Ok(Some(Stored { snapshot, version, text }));
         }
         let old = version_1::Files::read(script);
@@ -154,7 +155,7 @@ impl Snapshot {
     pub fn write(&self, script: &Path) -> Result<(), String> {
         let path = file(script);
         if read(&path)?.is_some_and(|text| !text.starts_with(HEAD)) {
-            return Err(format!("{} is no snapshot of wavetank; it stays as it is", path.display()));
+            return Err(format!("{} is no snapshot of wavetank; it stays as it is", path.to_text()));
         }
         // git may have checked it out with the line ends of Windows.
         let old = files::bytes(&path, u64::from(u32::MAX)).unwrap_or_default();
@@ -232,7 +233,7 @@ fn read(path: &Path) -> Result<Option<String>, String> {
     match path.symlink_metadata().is_ok() {
         true => files::read_in(folder, &name.to_string_lossy())
             .map(Some)
-            .map_err(|problem| format!("cannot read {}: {problem}", path.display())),
+            .map_err(|problem| format!("cannot read {}: {problem}", path.to_text())),
         false => Ok(None),
     }
 }

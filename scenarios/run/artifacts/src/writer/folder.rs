@@ -9,6 +9,7 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use host_files::accesses::{self, Access};
 use panics::Crash;
 
@@ -48,7 +49,7 @@ pub struct Written {
 }
 
 fn cannot_write(path: &Path, error: &dyn std::fmt::Display) -> String {
-    format!("cannot write {}: {error}", path.display())
+    format!("cannot write {}: {error}", path.to_text())
 }
 
 impl Output {
@@ -124,7 +125,7 @@ impl Output {
     pub fn lacks(&mut self, name: &str, why: &dyn std::fmt::Display) {
         self.keep_earlier();
         if self.folder.join(name).is_file() {
-            self.written.notes.push(format!("{} is still the earlier version", self.folder.join(name).display()));
+            self.written.notes.push(format!("{} is still the earlier version", self.folder.join(name).to_text()));
         }
         self.written.problems.push(cannot_write(&self.folder.join(name), why));
     }
@@ -161,11 +162,11 @@ impl Output {
             let path = self.folder.join(&*name);
             let new = self.folder.join(&entry.name);
             let why = if is_input(name) {
-                format!("{} is an input of the run, so it is kept", path.display())
+                format!("{} is an input of the run, so it is kept", path.to_text())
             } else {
                 kept(&path)
             };
-            self.written.notes.push(format!("{why}; the new file is {}", new.display()));
+            self.written.notes.push(format!("{why}; the new file is {}", new.to_text()));
         }
         let changed = changed.into_iter().map(|name| self.folder.join(name)).filter(|path| path.exists());
         self.written.notes.extend(changed.map(|path| kept(&path)));
@@ -232,15 +233,15 @@ impl Output {
         let moved = self.folder.join(beside(self.source.manifest, free));
         self.written.notes.push(format!(
             "{} is not wavetank's list of the files of a run, so it was renamed to {}",
-            path.display(),
-            moved.display()
+            path.to_text(),
+            moved.to_text()
         ));
         fs::rename(path, moved)
     }
 }
 
 fn kept(path: &Path) -> String {
-    format!("{} was written or changed by something other than a run, so it is kept", path.display())
+    format!("{} was written or changed by something other than a run, so it is kept", path.to_text())
 }
 
 /// Creates the folders of a file. Links are not followed: they may lead out of `root`.

@@ -5,6 +5,7 @@ use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use inputs::files::InputRecord;
 
 /// An output option names a file that the command reads.
@@ -16,8 +17,8 @@ pub struct Overwrites {
 
 impl fmt::Display for Overwrites {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let output = self.output.display();
-        let input = self.input.display();
+        let output = self.output.to_text();
+        let input = self.input.to_text();
         write!(f, "writing {output} would overwrite the input {input}; choose another file")
     }
 }

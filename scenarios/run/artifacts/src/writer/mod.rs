@@ -22,7 +22,7 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use host_files::accesses::{self, Access};
 use wavetank_reports::fill_whole;
 
@@ -55,14 +55,14 @@ impl WriteError {
         match self {
             WriteError::Input(error) => Diagnostic::new(error),
             WriteError::Foreign(path) => {
-                Diagnostic::new(format!("{} was written or changed by something other than wavetank", path.display()))
+                Diagnostic::new(format!("{} was written or changed by something other than wavetank", path.to_text()))
                     .with_hint("move it, or choose another place for the output")
             }
             WriteError::Exists(path) => {
-                Diagnostic::new(format!("{} exists already and is left as it is; choose another name", path.display()))
+                Diagnostic::new(format!("{} exists already and is left as it is; choose another name", path.to_text()))
             }
-            WriteError::System(path, why) => Diagnostic::new(format!("cannot write {}: {why}", path.display())),
-            WriteError::NotRemoved(path, why) => Diagnostic::new(format!("cannot remove {}: {why}", path.display())),
+            WriteError::System(path, why) => Diagnostic::new(format!("cannot write {}: {why}", path.to_text())),
+            WriteError::NotRemoved(path, why) => Diagnostic::new(format!("cannot remove {}: {why}", path.to_text())),
         }
     }
 
@@ -152,12 +152,12 @@ pub fn create(path: &Path, content: impl AsRef<[u8]>, readers: Readers) -> Resul
 pub fn check_folder(folder: &Path) -> Result<(), String> {
     let above = folder.ancestors().map(|place| if place.as_os_str().is_empty() { Path::new(".") } else { place });
     let Some(place) = above.into_iter().find(|place| place.symlink_metadata().is_ok()) else { return Ok(()) };
-    let cannot = |why: &dyn std::fmt::Display| Err(format!("cannot write into {}: {why}", folder.display()));
+    let cannot = |why: &dyn std::fmt::Display| Err(format!("cannot write into {}: {why}", folder.to_text()));
     if !place.exists() {
-        return cannot(&format!("{} is a broken symlink", place.display()));
+        return cannot(&format!("{} is a broken symlink", place.to_text()));
     }
     if !place.is_dir() {
-        return cannot(&format!("{} is a file, not a folder", place.display()));
+        return cannot(&format!("{} is a file, not a folder", place.to_text()));
     }
     let trial = place.join(format!(".wavetank.{}", std::process::id()));
     // In containers that share a folder, processes often have the same number and try at the same time.

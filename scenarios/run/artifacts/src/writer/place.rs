@@ -4,6 +4,7 @@
 use std::iter::once;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use inputs::files::{InputRecord, UserFiles};
 use script::Script;
 use simulation::project::{OUT, ProjectError, ProjectFile};
@@ -120,13 +121,13 @@ impl Place {
         let (usual, what) = match &self.folders {
             Folders::Named(folder) => (folder.clone(), "which are replaced".to_owned()),
             Folders::Free(names) => {
-                (self.out().join(&names[0]), format!("so the files of this run are in {}", folder.display()))
+                (self.out().join(&names[0]), format!("so the files of this run are in {}", folder.to_text()))
             }
         };
         let list = Manifest::read(&usual, source.manifest).filter(|list| !self.owns(&usual, list))?;
         let owner = usual.join(list.script?);
         let owner = owner.canonicalize().unwrap_or(owner);
-        Some(format!("{} has files of another script, {}, {what}", usual.display(), owner.display()))
+        Some(format!("{} has files of another script, {}, {what}", usual.to_text(), owner.to_text()))
     }
 
     /// The script as a manifest in the folder refers to it.
@@ -177,7 +178,7 @@ fn names(script: &Path, name: &str) -> Vec<String> {
 pub fn relative(from: &Path, to: &Path) -> String {
     let common = from.components().zip(to.components()).take_while(|(a, b)| a == b).count();
     if common == 0 {
-        return to.display().to_string();
+        return to.to_text();
     }
     let up = from.components().skip(common).map(|_| "..".to_owned());
     let down = to.components().skip(common).map(|part| part.as_os_str().to_string_lossy().into_owned());

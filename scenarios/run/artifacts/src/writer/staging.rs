@@ -109,10 +109,28 @@ pub(super) fn beside(name: &str, free: impl Fn(&str) -> bool) -> String {
 
 /// Locks a folder until the file is dropped. Some file systems have no locks; there the run continues without one,
 /// because concurrent runs are rare.
+#[cfg(not(windows))]
 fn lock(folder: &Path) -> Option<File> {
-    // Windows cannot open a folder as a file.
-    let file = if cfg!(windows) { File::create(folder.join(".wavetank.lock")) } else { File::open(folder) };
-    file.and_then(|file| file.lock().map(|()| file)).ok()
+    File::open(folder).and_then(|file| file.lock().map(|()| file)).ok()
+}
+
+/// Windows cannot lock a folder. So the lock is a file that no other process can open, and that goes with its handle.
+#[cfg(windows)]
+#[expect(clippy::disallowed_methods, reason = "it waits for another process")]
+fn lock(folder: &Path) -> Option<File> {
+    use std::os::windows::fs::OpenOptionsExt;
+    const FILE_FLAG_DELETE_ON_CLOSE: u32 = 0x0400_0000;
+    const ERROR_SHARING_VIOLATION: i32 = 32;
+
+    let mut options = File::options();
+    options.write(true).create(true).share_mode(0).custom_flags(FILE_FLAG_DELETE_ON_CLOSE);
+    loop {
+        match options.open(folder.join(".wavetank.lock")) {
+            Err(error) if error.raw_os_error() == Some(ERROR_SHARING_VIOLATION) => {}
+            result => return result.ok(),
+        }
+        std::thread::sleep(std::time::Duration::from_millis(20));
+    }
 }
 
 /// Removes the temporary subfolders of killed processes. The folder is locked, so no other process is writing.

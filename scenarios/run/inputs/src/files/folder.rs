@@ -9,6 +9,7 @@ use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use diagnostics::PathText;
 use host_files::{Entry, Links};
 use import::text::{decode, decode_marked};
 use import::{Dump, SecretValues};
@@ -84,7 +85,7 @@ impl Folder {
     }
 
     fn without_secrets(&self, path: &Path, real: &Path, limit: u64) -> Result<Vec<u8>, Refusal> {
-        let name = path.to_string_lossy();
+        let name = path.to_text();
         let content = self.files.content(real, limit)?;
         self.record(path, real, Role::File);
 

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use host_files::Links;
 
 use super::UserFiles;
@@ -22,7 +23,7 @@ impl UserFiles {
         let root = self.nearest_project(folder)?;
         let why = self.why_no_project(&root, folder)?;
         let file = root.join(PROJECT_FILE);
-        Some(format!("{} is ignored, because {why}; give the project a folder of its own", file.display()))
+        Some(format!("{} is ignored, because {why}; give the project a folder of its own", file.to_text()))
     }
 
     fn nearest_project(&self, folder: &Path) -> Option<PathBuf> {

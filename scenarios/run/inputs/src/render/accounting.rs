@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
+
 use super::environments::Compared;
 use super::error::RenderError;
 use super::layers::kustomization_in;
@@ -67,7 +69,7 @@ pub(super) fn add_unread(changed: &[ChangedFile], sides: &[Side<'_>; 2], scope: 
         } else if has_no_effect(file, name, sides) {
             // A script may deploy something, which only the reviewer can tell.
             let is_named = is_irrelevant(name) && !is_document(name) && !name.ends_with(PROJECT_FILE);
-            irrelevant.extend(is_named.then(|| new.shown(&file[1]).display().to_string()));
+            irrelevant.extend(is_named.then(|| new.shown(&file[1]).to_text()));
             continue;
         } else {
             explain_unread(sides.each_ref().map(|side| side.tree), file)
@@ -78,12 +80,12 @@ pub(super) fn add_unread(changed: &[ChangedFile], sides: &[Side<'_>; 2], scope: 
         if scope.iter().any(|top| file[1].starts_with(top) || top.starts_with(&file[1]))
             || name.ends_with(".sourceignore")
         {
-            let what = format!("File {}", shown.display());
+            let what = format!("File {}", shown.to_text());
             let unread =
                 Unrendered::new(what.clone(), shown, &RenderError::Unsupported(why.to_owned()), digest([what]));
             to.after.unrendered.push(Unrendered { may_have_pods: false, ..unread });
         } else {
-            outside.push(shown.display().to_string());
+            outside.push(shown.to_text());
         }
     }
 

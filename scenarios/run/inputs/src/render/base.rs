@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
+
 use super::accounting::{ChangedFile, Side, add_unread, compare_folders, is_silent};
 use super::discovery::{Candidate, Discovery, Reading, Tolerance, into_units};
 use super::edited_files::add_edited_files;
@@ -253,7 +255,7 @@ fn earlier_options(old: &Tree, new: &Tree, options: &Options, moves: &[(PathBuf,
     let note = |path: &PathBuf| {
         format!(
             "the base is rendered without {}, because that file does not exist at the base",
-            new.shown(path).display()
+            new.shown(path).to_text()
         )
     };
     (Options { values, ..options.clone() }, lacking.iter().map(note).collect())

@@ -5,6 +5,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use api::json::{list, scalar_at, text};
+use diagnostics::PathText;
 use flate2::read::MultiGzDecoder;
 use host_files::revision::FETCHED;
 use import::text::decode_marked;
@@ -276,7 +277,7 @@ fn find_stored(tree: &mut Tree, wanted: &Wanted, needed_by: Option<&Path>, notes
 
     if found.version != wanted.version || !has_extension(&found.path, &["tgz"]) {
         let place = tree.shown(&found.path);
-        notes.push(format!("{} is {}, with version {}", wanted.describe(), place.display(), found.version));
+        notes.push(format!("{} is {}, with version {}", wanted.describe(), place.to_text(), found.version));
     }
     Some(found.path.clone())
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use diagnostics::Place;
+use diagnostics::{PathText, Place};
 use host_files::revision::FETCHED;
 use references::Manifest;
 use serde_json::{Value, json};
@@ -226,7 +226,7 @@ impl Following<'_> {
             let place = if root == tree.root { "this repository".into() } else { tree.shown(root) };
             self.found.note(format!(
                 "{url} is assumed to have the content of {}, whichever revision is requested",
-                place.display()
+                place.to_text()
             ));
         }
         let why = RenderError::Unsupported(

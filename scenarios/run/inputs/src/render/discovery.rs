@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api::json::namespace;
+use diagnostics::PathText;
 use import::text::decode_marked;
 use kubectl::KUSTOMIZATIONS;
 use serde_json::Value;
@@ -129,7 +130,7 @@ impl Discovery<'_> {
             }
 
             if is_standard_input(given) || !self.tree.files.has_folder(&path) && !is_chart(&self.tree.files, &path) {
-                named_files.unit.name = given.display().to_string();
+                named_files.unit.name = given.to_text();
                 named_files.unit.rendered.append(self.named_file(given, &path)?);
             } else if !is_kustomization && self.is_searched_wholly(&path) {
                 candidates.extend(self.folder(given, &path)?);
@@ -158,7 +159,7 @@ impl Discovery<'_> {
     }
 
     fn candidate(&self, path: &Path, top: &Path) -> Candidate {
-        let [name, key] = [self.tree.shown(path), relative(top, path)].map(|path| path.display().to_string());
+        let [name, key] = [self.tree.shown(path), relative(top, path)].map(|path| path.to_text());
         Candidate::new(Unit { name, key, rendered: Rendered::default() }, path == top)
     }
 
@@ -339,8 +340,8 @@ impl Discovery<'_> {
         let candidate = |options: Options| {
             let mut candidate = self.candidate(chart, top);
             if let Some(values) = options.values.last().filter(|_| has_several) {
-                candidate.unit.name += &format!(" with {}", self.tree.shown(values).display());
-                candidate.unit.key += &format!(" {}", relative(chart, values).display());
+                candidate.unit.name += &format!(" with {}", self.tree.shown(values).to_text());
+                candidate.unit.key += &format!(" {}", relative(chart, values).to_text());
             }
             let own = [chart.join(CHART)].into();
             Candidate { own, chart: Some((chart.to_owned(), options)), may_deploy_others, ..candidate }
@@ -375,8 +376,8 @@ impl Discovery<'_> {
                 !keys.contains("apiVersion") && 2 * keys.intersection(&known).count() > keys.len()
             };
             for file in files.into_iter().filter(|file| *file != defaults && (has_values(file) || overrides(file))) {
-                let name = format!("{} with {}", candidate.unit.name, relative(chart, &file).display());
-                let mut key = format!("{} {}", candidate.unit.key, relative(chart, &file).display());
+                let name = format!("{} with {}", candidate.unit.name, relative(chart, &file).to_text());
+                let mut key = format!("{} {}", candidate.unit.key, relative(chart, &file).to_text());
                 // All charts that the user names directly have the same key, so make it unique.
                 while variants.contains_key(&key) {
                     key.push('+');
@@ -482,7 +483,7 @@ impl Discovery<'_> {
             }
             Err(error) => {
                 let file = if self.tree.files.has_folder(path) { path.join(CHART) } else { path.to_owned() };
-                let what = format!("{kind} {}", self.tree.shown(path).display());
+                let what = format!("{kind} {}", self.tree.shown(path).to_text());
                 let unrendered = vec![Unrendered::new(what, self.tree.shown(&file), &error, input)];
                 Rendered { unrendered, ..Rendered::default() }
             }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api::json::text;
-use diagnostics::Diagnostic;
+use diagnostics::{Diagnostic, PathText};
 use host_files::program::{Program, ProgramError};
 use import::text::decode_marked;
 use objects::Kind;
@@ -177,7 +177,7 @@ impl HelmCall {
         let description = failure.describe(tree, path);
         let command = self.suggest_command(&tree.shown(path));
         let why = format!("helm fails: {description}; its whole message is shown only in a terminal, or by {command}");
-        withhold_message(&format!("helm for {}", tree.shown(path).display()), tree.is_base, printed.clone());
+        withhold_message(&format!("helm for {}", tree.shown(path).to_text()), tree.is_base, printed.clone());
 
         let depends_on_values = failure.depends_on_values();
         let is_assumed = self.has_unknown_values || tree.assumed_charts.contains(path);
@@ -249,7 +249,7 @@ impl HelmCall {
         for object in &mut rendered.objects {
             object.origin.tool = Tool::Helm;
             object.origin.remedy_file = self.remedy_file.clone().unwrap_or_else(|| own("values.yaml"));
-            object.group = tree.shown(path).display().to_string();
+            object.group = tree.shown(path).to_text();
         }
         Ok(rendered)
     }

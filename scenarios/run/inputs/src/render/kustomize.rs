@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use api::json::{name, namespace, text};
-use diagnostics::Place;
+use diagnostics::{PathText, Place};
 use host_files::program::{Program, ProgramError};
 use kubectl::{KUSTOMIZATIONS, KustomizeError, Kustomized};
 use serde_json::{Value, json};
@@ -109,7 +109,7 @@ fn build_with_either(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kusto
             Err(if is_complete && refusal.is_certain { RenderError::rejected(why) } else { RenderError::Refused(why) })
         }
         Err(ProgramError::Failed(_, message)) => {
-            let source = format!("kustomize for {}", layers.tree.shown(folder).display());
+            let source = format!("kustomize for {}", layers.tree.shown(folder).to_text());
             withhold_message(&source, layers.tree.is_base, layers.tree.shortened(&message.replace(COPY, "")));
 
             // The team may well run kustomize with `--enable-helm` or `--enable-alpha-plugins`.
@@ -132,7 +132,7 @@ fn describe_failure(layers: &Layers<'_>, folder: &Path, refusal: &KustomizeError
         let paths = layers.files.keys().flat_map(|file| [file.as_path(), parent(file)]);
         let named = paths.filter_map(|path| Some((message.rfind(&format!("{COPY}/{}", with_slashes(path)))?, path)));
         if let Some((_, path)) = named.max() {
-            description += &format!(" in {}", tree.shown(layers.find_original(path)).display());
+            description += &format!(" in {}", tree.shown(layers.find_original(path)).to_text());
         }
     }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use api::json::{list, scalar_at, strings, text};
-use diagnostics::Place;
+use diagnostics::{PathText, Place};
 use import::text::decode_marked;
 use kubectl::{FROM_HELM, KUSTOMIZATIONS, is_remote_resource};
 use serde_json::{Map, Value, json};
@@ -250,7 +250,7 @@ impl<'a> Layers<'a> {
     fn lacks(&mut self, file: &Path, error: &RenderError) {
         let file = self.tree.shown(file);
         self.found.unrendered.push(Unrendered::new(
-            format!("Kustomization {}", file.display()),
+            format!("Kustomization {}", file.to_text()),
             file,
             error,
             digest([error.to_string()]),
@@ -331,7 +331,7 @@ impl<'a> Layers<'a> {
         if is_encrypted(self.tree, path) {
             self.found.note(format!(
                 "{} is encrypted; it is assumed to contain only Secrets",
-                self.tree.shown(path).display()
+                self.tree.shown(path).to_text()
             ));
             self.lacks_secrets = true;
             self.files.insert(path.to_owned(), Vec::new());

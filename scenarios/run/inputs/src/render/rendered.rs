@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use api::json::{name, namespace, text};
 use api::resources::Resource;
-use diagnostics::Place;
+use diagnostics::{PathText, Place};
 use references::Manifest;
 use serde_json::{Value, json};
 
@@ -197,7 +197,7 @@ impl Rendered {
         {
             let why = format!("the object has no {}", field[1..].replace('/', "."));
             let error = RenderError::Syntax { path: file.clone(), line, why };
-            let what = format!("File {}", file.display());
+            let what = format!("File {}", file.to_text());
             // The configuration files of many tools look like a custom resource without a name, so be less certain
             // then.
             let is_object = !name(&value).is_empty() || Manifest(&value).built_in_kind().is_some();
@@ -301,13 +301,7 @@ impl Object {
             has_unknown_values: value.get("sops").is_some(),
             helm_run: None,
         };
-        Some(Object {
-            group: origin.file.display().to_string(),
-            outer_groups: Vec::new(),
-            value,
-            origin,
-            is_unread: false,
-        })
+        Some(Object { group: origin.file.to_text(), outer_groups: Vec::new(), value, origin, is_unread: false })
     }
 
     pub(super) fn kind(&self) -> &str {

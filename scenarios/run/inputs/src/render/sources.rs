@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use diagnostics::{Diagnostic, Hint};
+use diagnostics::{Diagnostic, Hint, PathText};
 use import::{LeftOut, Saved};
 
 use super::charts::is_chart;
@@ -160,7 +160,7 @@ impl Unread {
 }
 
 fn name(path: &Path) -> String {
-    if is_standard_input(path) { INPUT.to_owned() } else { path.display().to_string() }
+    if is_standard_input(path) { INPUT.to_owned() } else { path.to_text() }
 }
 
 struct Sources<'a> {

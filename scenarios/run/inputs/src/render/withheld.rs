@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
+use diagnostics::PathText;
+
 /// Each message, with the last work that has failed with it. Like standard error, this belongs to the process.
 static MESSAGES: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 
@@ -31,5 +33,5 @@ pub(super) fn withhold_message(source: &str, is_base: bool, text: String) {
 
 /// A path as a word of the command that shows a message.
 pub(super) fn quote_path(path: &Path) -> String {
-    go::shellescape::quote_unless(&path.to_string_lossy(), |c| c.is_alphanumeric() || "/._-+@".contains(c))
+    go::shellescape::quote_unless(&path.to_text(), |c| c.is_alphanumeric() || "/._-+@".contains(c))
 }

@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use diagnostics::{Diagnostic, Hint};
+use diagnostics::{Diagnostic, Hint, PathText};
 use import::Saved;
 use inputs::files::Folder;
 use inputs::render;
@@ -122,7 +122,7 @@ impl ProjectFile {
             |key: &String| Some(format!("{key} in line {}", self.document.line(&full_name("cluster", key))?));
         let keys: Vec<String> =
             self.cluster.keys().filter(|key| !own.contains_key(*key)).filter_map(with_line).collect();
-        (!keys.is_empty()).then(|| format!("{} sets {}", self.path().display(), keys.join(", ")))
+        (!keys.is_empty()).then(|| format!("{} sets {}", self.path().to_text(), keys.join(", ")))
     }
 
     /// Gives each key alone to the reader of `cluster(…)`, so that an error has its line.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use host_files::{Entry, Links};
 use inputs::files::{REPOSITORIES, UserFiles};
 use serde_json::Value;
@@ -58,7 +59,7 @@ impl ProjectFile {
         let files = &self.root.files;
         let is_writable = |target: PathBuf| {
             let below = target.strip_prefix(files.resolved(top));
-            below.is_ok_and(|below| below_root(&below.to_string_lossy()).is_ok_and(|name| name != "."))
+            below.is_ok_and(|below| below_root(&below.to_text()).is_ok_and(|name| name != "."))
         };
         files.disk().entry(path, Links::Keep) == Some(Entry::Other)
             && !files.disk().resolve(path).is_ok_and(is_writable)

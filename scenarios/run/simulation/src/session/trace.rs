@@ -5,6 +5,7 @@
 use std::io;
 use std::sync::Arc;
 
+use diagnostics::PathText;
 use wavetank_engine::World;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::objects::{Kind, Object};
@@ -124,7 +125,7 @@ impl Session {
             }
             None => "the trace has gaps: cannot read".to_owned(),
         };
-        Some(format!("{what} a temporary file in {}: {why}; set TMPDIR to use another folder", folder.display()))
+        Some(format!("{what} a temporary file in {}: {why}; set TMPDIR to use another folder", folder.to_text()))
     }
 
     /// Writes the trace since the script's time zero, one JSON object per line.

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use diagnostics::PathText;
 use printed::Printed;
 use regex::Regex;
 use script::{Run, words};
@@ -74,7 +75,7 @@ impl Files {
 /// Removes the files of a script, if they were written by a run.
 pub(super) fn remove(script: &Path) -> Result<(), String> {
     for path in paths(script).iter().filter(|path| is_ours(path)) {
-        std::fs::remove_file(path).map_err(|error| format!("cannot remove {}: {error}", path.display()))?;
+        std::fs::remove_file(path).map_err(|error| format!("cannot remove {}: {error}", path.to_text()))?;
     }
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use diagnostics::PathText;
 use page::{Command, Step};
 use simulation::session::workstation::TerminalId;
 use simulation::transcript::Kind;
@@ -85,7 +86,7 @@ fn on_machine(call: &Call<'_>, folder: &Path) -> Fallible<String> {
     let mut ways =
         on_disk.ancestors().enumerate().filter_map(|(up, above)| Some((up, folder.strip_prefix(above).ok()?)));
     let (up, below) = ways.next().unwrap_or((0, Path::new("")));
-    Ok(quoted(&format!("~/{in_shell}/{}{}", "../".repeat(up), below.to_string_lossy().replace('\\', "/"))))
+    Ok(quoted(&format!("~/{in_shell}/{}{}", "../".repeat(up), below.to_text())))
 }
 
 /// Takes the reader's shell to the folder in which the current page would start by itself.

@@ -11,6 +11,7 @@ mod unmatched;
 
 use std::ops::Range;
 
+use diagnostics::PathText;
 use page::{Directive, Page, RulePicture, Step, Substitute};
 use serde_json::Value;
 use simulation::project::{CourseRule, ProjectFile, RunMode};
@@ -31,7 +32,7 @@ const ONLY_SHOWN: &str = "it is an example";
 fn path_in(project: &ProjectFile, script: &Script) -> String {
     let root = project.course_folder();
     let path = root.files.resolved(&script.folder).join(&script.name);
-    path.strip_prefix(root.files.resolved(&root.path)).unwrap_or(&path).to_string_lossy().replace('\\', "/")
+    path.strip_prefix(root.files.resolved(&root.path)).unwrap_or(&path).to_text()
 }
 
 fn rules_for<'a>(project: &'a ProjectFile, script: &Script) -> Vec<&'a CourseRule> {

@@ -48,6 +48,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use diagnostics::PathText;
 use inputs::files::UserFiles;
 use kubectl::{Kubeconfigs, SavedFile};
 use wavetank_engine::World;
@@ -206,7 +207,7 @@ impl Workstation {
     fn find_copy(&self, folder: Option<&Path>) -> Option<String> {
         let mut above = self.source.as_ref()?.ancestors().enumerate();
         let (steps, below) = above.find_map(|(steps, above)| Some((steps, folder?.strip_prefix(above).ok()?)))?;
-        let below = below.to_string_lossy().replace('\\', "/");
+        let below = below.to_text();
         Some(kubectl::clean_path(&format!("{}/{}{below}", self.folder, "../".repeat(steps))))
     }
 

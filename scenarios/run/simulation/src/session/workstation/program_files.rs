@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use diagnostics::PathText;
 use inputs::real_programs::{Change, Command, FileEntry, Misfit, SHARED_FOLDERS, file_digest};
 use serde_json::Value;
 use wavetank_engine::container::Container;
@@ -51,7 +52,7 @@ impl Hosts<'_> {
     /// Where the copy of a file of the project is.
     pub(in crate::session) fn path_on_machine(&self, on_disk: &Path) -> String {
         let below = self.station.source.as_ref().and_then(|source| on_disk.strip_prefix(source).ok());
-        absolute(&self.station.folder, &below.unwrap_or(on_disk).to_string_lossy().replace('\\', "/"))
+        absolute(&self.station.folder, &below.unwrap_or(on_disk).to_text())
     }
 
     /// The typed command that has made a request.

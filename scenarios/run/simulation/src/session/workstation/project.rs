@@ -3,6 +3,7 @@
 use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use host_files::Entry;
 use inputs::files::{Folder, Refusal, UserFiles, outputs};
 use wavetank_engine::container::files::Content;
@@ -90,7 +91,7 @@ impl Project {
             let path = outer.path.join(path);
             let (steps, below) =
                 own.ancestors().enumerate().find_map(|(steps, above)| Some((steps, path.strip_prefix(above).ok()?)))?;
-            (steps > 0).then(|| format!("{}{}", "../".repeat(steps), below.to_string_lossy().replace('\\', "/")))
+            (steps > 0).then(|| format!("{}{}", "../".repeat(steps), below.to_text()))
         };
 
         let (other, refused) = Project::with_refused(outer);
