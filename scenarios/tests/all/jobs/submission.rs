@@ -123,6 +123,23 @@ fn a_resource_quota_is_named_as_the_reason() {
 }
 
 #[test]
+fn pods_that_have_a_node_and_never_end_are_named() {
+    let folder = Folder::new("jobs-endless");
+    for (containers, reason) in [
+        ("[{ envFrom: [{ secretRef: { name: token } }] }]", "`job` waits with CreateContainerConfigError: secret"),
+        ("[{ name: own }, { name: logs, image: nginx }]", "`logs` still runs after the job's duration"),
+    ] {
+        let spec = format!("{{ template: {{ spec: {{ containers: {containers} }} }} }}");
+        folder.write("job.yaml", &format!("apiVersion: batch/v1\nkind: Job\nspec: {spec}"));
+        let script = r#"cluster(#{ nodes: 1 });
+            let jobs = submit_jobs(#{ file: "arrival,duration\n0,1m", template: "job.yaml" });"#;
+        let line = format!("the table, line 2 (jobs-2): its container {reason}");
+        folder.script(&format!(r#"{script} jobs.wait("5m");"#)).ends(0).says(&line);
+        folder.script(&format!("{script} jobs.wait();")).ends(2).says(&line);
+    }
+}
+
+#[test]
 fn no_field_of_a_template_is_ignored() {
     let folder = Folder::new("jobs-template-errors");
     folder.write("jobs.csv", "arrival,duration,group\n0,1,a\n1,1,Team B\n");

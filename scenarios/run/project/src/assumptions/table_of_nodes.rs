@@ -194,12 +194,13 @@ pub(super) const ROWS: [Row; AssumptionKind::JobStart as usize - AssumptionKind:
     Row {
         kind: AssumptionKind::ColumnUnit,
         id: "column-unit",
-        when: "A [file of jobs](jobs.md) gives no unit for its durations although its arrivals are not in seconds, or \
-               for a request of 1,000 CPUs or more.",
-        then: "The durations are seconds, and the requests are cores.",
+        when: "A [file of jobs](jobs.md) gives no unit for its durations or times although another column of times is \
+               not in seconds, or for a request of 1,000 CPUs or more.",
+        then: "Arrivals and durations are seconds, starts and ends have the unit of the arrivals, and requests are \
+               cores.",
         what: "the column `{subject}` of {object} has no unit",
         assumed: "its numbers are assumed to be {detail}",
-        setting: Some("`units` of `submit_jobs`"),
+        setting: Some("a unit in the heading, or `units` of `submit_jobs`"),
     },
     Row {
         kind: AssumptionKind::JobStart,

@@ -129,7 +129,12 @@ pub(super) fn wait_for_jobs(call: &Call<'_>, handle: JobsHandle) -> Fallible<Dyn
         }
 
         let next_event = borrow(call.host).session()?.next_at().unwrap_or(Nanos::MAX);
-        pass_to(call, next_event.max(now + SECOND).min(deadline))?;
+        let next = next_event.max(now + SECOND).min(deadline);
+        if next > borrow(call.host).options.until {
+            // The script is about to end at the limit of virtual time, and a higher limit may not help.
+            name_stuck_jobs(call, handle)?;
+        }
+        pass_to(call, next)?;
     };
 
     let waited = short(borrow(call.host).now() - began);

@@ -186,9 +186,9 @@ impl JobBook {
     }
 
     /// While no Job has a pod on a node, those that have started once are stuck too.
-    pub fn list_stuck(&self, file: &Name) -> Vec<(&Key, &JobFacts)> {
+    pub fn list_stuck(&self, file: &Name, has_trouble: &dyn Fn(&Key) -> bool) -> Vec<(&Key, &JobFacts)> {
         let of_file = self.open.iter().filter(|(_, job)| job.facts.file.as_ref() == Some(file));
-        let stuck = of_file.filter(|(_, job)| job.waiting.is_some() || self.running == 0);
+        let stuck = of_file.filter(|(key, job)| job.waiting.is_some() || self.running == 0 || has_trouble(key));
         stuck.map(|(key, job)| (key, &job.facts)).collect()
     }
 

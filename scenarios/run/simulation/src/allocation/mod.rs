@@ -184,9 +184,9 @@ impl Meter {
         self.jobs.count_open(file)
     }
 
-    /// The Jobs with this value of [`FILE_LABEL`] that wait for nodes.
-    pub fn list_stuck_jobs(&self, file: &Name) -> Vec<(&Key, &JobFacts)> {
-        self.jobs.list_stuck(file)
+    /// The Jobs with this value of [`FILE_LABEL`] that wait for nodes, or have another trouble.
+    pub fn list_stuck_jobs(&self, file: &Name, has_trouble: &dyn Fn(&Key) -> bool) -> Vec<(&Key, &JobFacts)> {
+        self.jobs.list_stuck(file, has_trouble)
     }
 
     /// The pods of all files' Jobs that have not ended, and are neither suspended nor held.

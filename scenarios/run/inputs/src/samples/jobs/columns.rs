@@ -206,6 +206,11 @@ impl Columns {
         {
             units.push((durations.column.heading.clone(), "seconds"));
         }
+        for times in self.list_times() {
+            if let Some(unit) = times.find_doubtful_unit(row, self.list_times()) {
+                units.push((times.column.heading.clone(), unit));
+            }
+        }
         if let Some(cpu) = &self.cpu
             && job.cpu >= DOUBTFUL_CPU
             && cpu.lacks_unit(row)
@@ -258,7 +263,12 @@ impl Columns {
     fn read_duration(&self, row: &StringRecord) -> Result<Nanos, JobsError> {
         match &self.run_time {
             RunTime::Duration(column) => column.read_duration(row),
-            RunTime::Interval { start, end } => end.read_time_since(row, start.as_ref().unwrap_or(&self.arrival)),
+            RunTime::Interval { start: None, end } => end.read_time_since(row, &self.arrival),
+            RunTime::Interval { start: Some(start), end } => {
+                // Some exports write 0 as the start of a job that never ran.
+                start.read_time_since(row, &self.arrival)?;
+                end.read_time_since(row, start)
+            }
         }
     }
 

@@ -88,6 +88,9 @@ impl JobsError {
             JobsError::Cell(_, Cause::DayOrMonth(_)) => {
                 "name the order: #{ file: …, day_first: true }, or false for the month first".into()
             }
+            JobsError::Cell(_, cause @ Cause::Time(_)) => {
+                format!("{}; remove the jobs that never ran or ended", cause.hint()?)
+            }
             JobsError::Cell(_, cause) => cause.hint()?,
             JobsError::Duration(..) => "write a number of seconds, or a duration like 90m, 1h30m or 1:30:00".into(),
             JobsError::PartOfDevice(..) => "for a part of a card, give its memory in a column `device_memory`".into(),

@@ -21,6 +21,8 @@ pub(super) struct TimeColumn {
     unit: Option<TimeUnit>,
     /// Whether the heading of starts or ends has a unit such as `ticks`, and the script names none.
     has_unknown_unit: bool,
+    /// Whether neither the script nor its own heading names the unit.
+    has_default_unit: bool,
     day_first: Option<bool>,
 }
 
@@ -56,7 +58,8 @@ pub(super) struct OpenDate {
 impl TimeColumn {
     pub fn of_arrivals(column: Column, choice: &JobsChoice) -> Self {
         let unit = choice.time_unit.or_else(|| time::unit_of(&column.heading));
-        TimeColumn { column, unit, has_unknown_unit: false, day_first: choice.day_first }
+        let has_default_unit = choice.time_unit.is_none() && time::length_in(&column.heading).is_none();
+        TimeColumn { column, unit, has_unknown_unit: false, has_default_unit, day_first: choice.day_first }
     }
 
     /// Makes a column of starts or ends. It has the unit of these arrivals, unless its heading names another.
@@ -66,7 +69,21 @@ impl TimeColumn {
             _ => self.unit,
         };
         let has_unknown_unit = choice.time_unit.is_none() && time::has_unknown_unit(&column.heading);
-        TimeColumn { column, unit, has_unknown_unit, day_first: choice.day_first }
+        TimeColumn { unit, has_unknown_unit, ..TimeColumn::of_arrivals(column, choice) }
+    }
+
+    /// The default unit of the row's plain number, if one of `all` columns of times has another unit.
+    pub fn find_doubtful_unit<'a>(
+        &self,
+        row: &StringRecord,
+        mut all: impl Iterator<Item = &'a TimeColumn>,
+    ) -> Option<&'static str> {
+        let is_seconds = |times: &TimeColumn| matches!(times.unit, None | Some(TimeUnit::Length(SECOND)));
+        let differs = all.any(|other| other.unit != self.unit && !(is_seconds(other) && is_seconds(self)));
+        if !self.has_default_unit || !differs || time::plain_number(self.column.read_text(row)).is_none() {
+            return None;
+        }
+        Some(if is_seconds(self) { "seconds" } else { "in the unit of the arrivals" })
     }
 
     pub fn read_time(&self, row: &StringRecord) -> Result<Time, JobsError> {
