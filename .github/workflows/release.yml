@@ -51,9 +51,9 @@ jobs:
         with:
           name: browser
           path: target/browser/files
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component llvm-tools
       - run: BROWSER_FILES=target/browser/files scenarios/packaging/build.sh
-      - run: scenarios/packaging/try.sh target/package/*
+      - run: scenarios/packaging/try.sh target/package/*.{tar.gz,whl}
       - name: Fingerprints of the bundled scripts
         run: |
           tar -xzf target/package/*.tar.gz -C target --strip-components=1

@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# Builds the archive and the wheel for this system, and prints their paths. See docs/internals/packaging.md.
+# Builds the archive and the wheel for this system, and prints their paths. The profile with which their program was
+# optimised is saved beside them. See docs/internals/packaging.md.
 #
 # usage: build.sh [FOLDER]
 # WAVETANK names a program to pack instead of compiling one, and BROWSER_FILES a built simulator for browsers.
+# WAVETANK_PROFDATA names the profile of an earlier build, to repeat its packages.
 set -euo pipefail
 output=${1:+$(mkdir -p "$1" && cd "$1" && pwd)}
+given_profile=${WAVETANK_PROFDATA:+$(cd "$(dirname "$WAVETANK_PROFDATA")" && pwd)/${WAVETANK_PROFDATA##*/}}
 cd "$(dirname "$0")/../.."
 source scenarios/packaging/common.sh
 
@@ -36,6 +39,25 @@ esac
 
 tar=$(command -v gtar || echo tar)
 [[ $("$tar" --version) = *GNU* ]] || fail "the archive needs GNU tar"
+
+compile_program() {
+  # The compiler always gets the same path, so that the place of a given profile cannot change the program.
+  local profile=$CARGO_TARGET_DIR/wavetank.profdata
+  if [ -n "$given_profile" ]; then
+    cp "$given_profile" "$scratch/$name.profdata"
+  else
+    scenarios/packaging/train.sh "$scratch/$name.profdata"
+  fi
+  cp "$scratch/$name.profdata" "$profile"
+  if [[ $target = *-windows-* ]]; then profile=$(cygpath --windows "$profile"); fi
+  program=$(scenarios/packaging/program.sh "-Cprofile-use=$profile")
+}
+
+# Only a move within one file system is whole or not at all.
+publish_file() {
+  mv "$1" "$output/.unfinished"
+  mv "$output/.unfinished" "$output/${1##*/}"
+}
 
 # The licence is in the program, which writes it into each site with a diagram.
 copy_mermaid_licence() {
@@ -92,7 +114,8 @@ pack_wheel() {
 }
 
 use_python_tools
-program=${WAVETANK:-$(scenarios/packaging/program.sh)}
+program=${WAVETANK:-}
+[ -n "$program" ] || compile_program
 # These files contain no date, but another value of the variable would make cargo compile most crates again.
 browser=${BROWSER_FILES:-$(env -u SOURCE_DATE_EPOCH scenarios/web/browser/build.sh)}
 echo "the program has $(wc -c < "$program") bytes" >&2
@@ -102,9 +125,8 @@ pack_archive
 pack_wheel
 
 mkdir -p "$output"
+[ -n "${WAVETANK:-}" ] || publish_file "$scratch/$name.profdata"
 for package in "$scratch"/*.tar.gz "$scratch"/*.whl; do
-  # Only a move within one file system is whole or not at all.
-  mv "$package" "$output/.unfinished"
-  mv "$output/.unfinished" "$output/${package##*/}"
+  publish_file "$package"
   echo "$output/${package##*/}"
 done

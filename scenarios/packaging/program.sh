@@ -11,9 +11,11 @@ flags=(-Cforce-frame-pointers=yes "$@")
 
 case $target in
   *-linux-gnu)
-    # Zig links against an older glibc than this machine's.
-    use_python_tools
-    build=(zigbuild --target "$target.$GLIBC_VERSION")
+    # Zig links against an older glibc than this machine's. It cannot link the program for training, which stays here.
+    if [ "${1:-}" != -Cprofile-generate ]; then
+      use_python_tools
+      build=(zigbuild --target "$target.$GLIBC_VERSION")
+    fi
     ;;
   *-windows-*)
     program+=.exe
