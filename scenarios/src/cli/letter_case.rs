@@ -8,13 +8,22 @@ use std::path::{Component, Path, PathBuf};
 
 use clap::builder::{PathBufValueParser, TypedValueParser, ValueParser};
 use clap::{Arg, Command};
+use diagnostics::PathText;
 
-/// Replaces the parser of each `PathBuf` of all commands, on the systems whose disks usually ignore the case.
+/// Whether the system's disks usually ignore the case.
+const IGNORES_CASE: bool = cfg!(any(windows, target_os = "macos"));
+
+/// Replaces the parser of each `PathBuf` of all commands.
 pub(super) fn correct_paths(command: Command) -> Command {
-    if !cfg!(any(windows, target_os = "macos")) {
+    if !IGNORES_CASE {
         return command;
     }
     command.mut_args(correct_argument).mut_subcommands(correct_paths)
+}
+
+/// The same for a path that stays text, as in the question of `what-if`.
+pub(super) fn correct_text(typed: &str) -> String {
+    if IGNORES_CASE { correct_path(Path::new(typed)).to_text() } else { typed.to_owned() }
 }
 
 fn correct_argument(argument: Arg) -> Arg {

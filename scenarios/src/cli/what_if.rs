@@ -181,6 +181,11 @@ impl WhatIfArgs {
             let target = object::parse(workload, namespace.as_deref())?;
             (*workload, namespace) = (target.object, target.namespace);
         }
+        if let [verb, file, ..] = words.as_mut_slice()
+            && verb == "fit"
+        {
+            *file = super::letter_case::correct_text(file);
+        }
         // For a question about nodes, `-n` applies to the manifests or the patches, so keep it out of the question.
         let has_objects = words.first().is_some_and(|verb| ["scale", "apply", "fit", "delete"].contains(&&**verb));
         let namespace = namespace.filter(|_| has_objects);
@@ -190,8 +195,8 @@ impl WhatIfArgs {
             ("--cpu", &self.cpu),
             ("--memory", &self.memory),
             ("--type", &self.instance_type),
-            ("-f", &self.filename),
-            ("-k", &self.kustomize),
+            ("-f", &self.filename.as_deref().map(super::letter_case::correct_text)),
+            ("-k", &self.kustomize.as_deref().map(super::letter_case::correct_text)),
             ("-n", &namespace),
         ];
         for (name, value) in options.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))) {

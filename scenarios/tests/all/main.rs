@@ -65,6 +65,7 @@ mod left_out;
 mod library;
 mod library_example;
 mod library_seeds;
+mod line_ends;
 mod listening;
 mod load;
 mod lost_data;

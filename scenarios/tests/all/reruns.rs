@@ -180,6 +180,8 @@ fn only_the_unchanged_run_is_tested() {
 
     note("unchanged");
     assert_eq!(folder.files(), files, "a rerun writes no file");
+    folder.write("a.yaml", &manifest.replace('\n', "\r\n"));
+    note("other line ends");
     folder.write("a.yaml", &manifest.replace("name: a", "name: b"));
     note("another input");
     std::fs::remove_file(folder.0.join("a.yaml")).unwrap();

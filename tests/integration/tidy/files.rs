@@ -60,6 +60,22 @@ fn files_are_read_by_the_reader() {
     assert_only(&READERS, r"\bfs::(\{[^}]*\b)?(read|read_to_string)\b|\bFile::open\b", "UserFiles");
 }
 
+/// `Path::display` would print backslashes on Windows. The exceptions display a name without folders.
+#[test]
+fn paths_are_printed_in_the_same_way_on_all_systems() {
+    let names = [
+        ("reports/src/error.rs", "is below the package `diagnostics`"),
+        ("scenarios/analysis/sweep/src/jobs/programs.rs", "a program"),
+        ("scenarios/analysis/sweep/src/jobs/words.rs", "an argument"),
+        ("scenarios/clients/kubectl/src/testing/container.rs", "only for tests"),
+        ("scenarios/run/artifacts/src/writer/staging.rs", "a file's name"),
+        ("scenarios/src/cli/fetch/cache.rs", "a file's name"),
+        ("scenarios/src/cli/mod.rs", "a file's name"),
+        ("scenarios/src/cli/serve.rs", "a file's name"),
+    ];
+    assert_only(&names, r"\.display\(\)", "PathText::to_text");
+}
+
 #[test]
 fn only_one_client_downloads() {
     assert_only(&[("scenarios/src/cli/urls/download.rs", "--fetch")], r"\bureq::", "a file in _urls");

@@ -77,7 +77,9 @@ impl Recipe {
             seed: session.world().setup().seed.0,
             sha256: digest_text(&script.text),
             until: options.until,
-            inputs: others.filter_map(|path| Some(Input { sha256: digest_file(path)?, path: path.clone() })).collect(),
+            inputs: others
+                .filter_map(|path| Some(Input { sha256: digest_file(path)?.without_returns, path: path.clone() }))
+                .collect(),
             settings: options.settings.clone(),
             limits: options.limits.list_assignments(),
             offline: options.offline.clone(),
@@ -102,7 +104,8 @@ impl Recipe {
             return Err(Unrepeatable::Changed(script.name));
         }
         for Input { path, sha256 } in &self.inputs {
-            if digest_file(&folder.join(path)).ok_or_else(|| Unrepeatable::Gone(name(path)))? != *sha256 {
+            let digests = digest_file(&folder.join(path)).ok_or_else(|| Unrepeatable::Gone(name(path)))?;
+            if digests.without_returns != *sha256 && digests.exact != *sha256 {
                 return Err(Unrepeatable::Changed(name(path)));
             }
         }
@@ -131,12 +134,28 @@ fn digest_text(text: &str) -> String {
     format!("{:x}", Sha256::digest(text))
 }
 
+struct Digests {
+    /// It is the same in a checkout with CRLF. If line ends matter to the run, its fingerprint shows that.
+    without_returns: String,
+    /// Older runs have this one.
+    exact: String,
+}
+
 /// `None` for anything but a file that can be read. A pipe or a device may never end.
-fn digest_file(path: &Path) -> Option<String> {
+fn digest_file(path: &Path) -> Option<Digests> {
     if !path.is_file() {
         return None;
     }
-    let mut hash = Sha256::new();
-    io::copy(&mut File::open(path).ok()?, &mut hash).ok()?;
-    Some(format!("{:x}", hash.finalize()))
+    let mut file = File::open(path).ok()?;
+    let mut without_returns = Sha256::new();
+    let mut exact = Sha256::new();
+    let mut buffer = [0; 8192];
+    while let length @ 1.. = io::Read::read(&mut file, &mut buffer).ok()? {
+        exact.update(&buffer[..length]);
+        for part in buffer[..length].split(|byte| *byte == b'\r') {
+            without_returns.update(part);
+        }
+    }
+    let without_returns = format!("{:x}", without_returns.finalize());
+    Some(Digests { without_returns, exact: format!("{:x}", exact.finalize()) })
 }

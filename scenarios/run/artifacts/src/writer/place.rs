@@ -141,7 +141,9 @@ impl Place {
         let Ok(folder) = folder.canonicalize() else { return Vec::new() };
         let read =
             InputRecord::command_inputs().into_values().filter(|input| Some(&input.real) != self.script.as_ref());
-        read.filter(|input| input.real.is_file()).map(|input| relative(&folder, &input.real)).collect()
+        // The path of a file that did not exist at first, such as a new snapshot, is still as it was typed.
+        let files = read.filter_map(|input| input.real.canonicalize().ok()).filter(|path| path.is_file());
+        files.map(|path| relative(&folder, &path)).collect()
     }
 
     /// The same for the paths in the run's recipe.

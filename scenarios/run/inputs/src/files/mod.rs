@@ -223,6 +223,16 @@ impl UserFiles {
     }
 }
 
+/// Gives a shell script LF again. Git on Windows checks it out with line ends that its author has not written.
+#[doc(hidden)]
+pub fn restore_line_ends(name: &str, content: Vec<u8>) -> Vec<u8> {
+    let is_script = name.ends_with(".sh") || name.ends_with(".env") || content.starts_with(b"#!");
+    if !is_script {
+        return content;
+    }
+    decode(content.clone()).map_or(content, String::into_bytes)
+}
+
 impl fmt::Debug for UserFiles {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("UserFiles")

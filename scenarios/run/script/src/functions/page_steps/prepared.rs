@@ -110,10 +110,7 @@ fn copy(call: &Call<'_>, file: &str, target: &str) -> Fallible<Option<Vec<u8>>> 
     let mut host = borrow(call.host);
     match host.files.folder(&host.options.overrides.folder).picture(file) {
         Ok(content) => {
-            // Git on Windows gives scripts line ends that their author has not written.
-            let is_script = file.ends_with(".sh") || content.starts_with(b"#!");
-            let text = inputs::files::decode(content.clone()).ok().filter(|_| is_script);
-            let content = text.map_or(content, |text| text.replace("\r\n", "\n").into_bytes());
+            let content = inputs::files::restore_line_ends(file, content);
             host.session()?.save_file(at, target, content.clone());
             Ok(Some(content))
         }

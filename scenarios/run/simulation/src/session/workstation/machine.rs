@@ -127,6 +127,7 @@ pub(super) fn copy_project(
     for (path, content, executable) in project.files {
         let target = kubectl::clean_path(&format!("{folder}/{path}"));
         if is_wanted(&target) {
+            let content = inputs::files::restore_line_ends(&path, content);
             let content = match &source {
                 Some(source) => watched(source, path, content),
                 None => content.into(),
