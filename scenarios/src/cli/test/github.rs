@@ -4,11 +4,12 @@
 
 use std::path::{Path, PathBuf};
 
+use diagnostics::PathText;
 use script::Place;
 
 use super::args::folder_of;
 use super::failure::Kind;
-use super::outcome::{Outcome, with_slashes};
+use super::outcome::Outcome;
 use crate::cli::strict;
 
 /// An error for a failure, and warnings for the failed commands and for what had no effect.
@@ -44,8 +45,8 @@ fn annotation(level: &str, test: &Path, place: Option<&Place>, message: &str) ->
     let place = place.map(|place| (folder_of(test).join(&place.file), place.line.max(1)));
     let (file, line) = place.filter(|(file, _)| file.is_file()).unwrap_or((test.to_owned(), 1));
 
-    let file = escaped_property(&with_slashes(&in_repository(&file)));
-    let title = escaped_property(&format!("wavetank test {}", with_slashes(test)));
+    let file = escaped_property(&in_repository(&file).to_text());
+    let title = escaped_property(&format!("wavetank test {}", test.to_text()));
     format!("::{level} file={file},line={line},title={title}::{}\n", escaped_message(message.trim_end()))
 }
 

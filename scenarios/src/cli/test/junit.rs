@@ -5,10 +5,11 @@
 
 use std::time::Duration;
 
+use diagnostics::PathText;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::super::error::CommandError;
-use super::outcome::{Outcome, with_slashes};
+use super::outcome::Outcome;
 use crate::cli::strict;
 
 /// The text of the report.
@@ -25,7 +26,7 @@ pub(super) fn report(outcomes: &[Outcome], took: Duration) -> Result<String, Com
                 status
             }
         };
-        let path = with_slashes(&outcome.path);
+        let path = outcome.path.to_text();
         let (folder, name) = path.rsplit_once('/').unwrap_or((".", &path));
         let mut case = TestCase::new(plain(name), status);
         case.set_classname(plain(folder)).set_time(outcome.took);

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use diagnostics::PathText;
 use script::notices::FailedCommand;
 use script::{NoEffect, Notices};
 use simulation::assumptions::Assumptions;
@@ -85,11 +84,6 @@ impl Outcome {
 pub(super) fn exit_code(outcomes: &[Outcome]) -> u8 {
     let worst = outcomes.iter().filter_map(Outcome::failure).map(|failure| failure.kind).max();
     worst.map_or(FINE, |kind| kind.exit_code())
-}
-
-/// A path as filters and reports have it on every system.
-pub(super) fn with_slashes(path: &Path) -> String {
-    path.to_text().replace('\\', "/")
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use diagnostics::PathText;
 use go::humanize::counted;
 use inputs::files::{Refusal, UserFiles};
 use script::{Options, is_page};
@@ -13,7 +14,6 @@ use sweep::seeds::SeedList;
 use super::args::{TestArgs, folder_of};
 use super::find::{Found, find};
 use super::obsolete::Obsolete;
-use super::outcome::with_slashes;
 use super::page;
 use crate::cli::error::CommandError;
 use crate::cli::{asking, seeds};
@@ -109,8 +109,8 @@ struct Selection<'a> {
 
 impl Selection<'_> {
     fn takes(&mut self, path: &Path) -> bool {
-        let name = with_slashes(path.strip_prefix(".").unwrap_or(path));
-        let printed = with_slashes(path);
+        let name = path.strip_prefix(".").unwrap_or(path).to_text();
+        let printed = path.to_text();
         let filters = &self.args.filter;
         if !filters.is_empty() && !filters.iter().any(|filter| filter.is_match(&name) || filter.is_match(&printed)) {
             return false;
@@ -127,7 +127,7 @@ impl Selection<'_> {
             return CommandError::user(message).with_hint("use fewer shards");
         }
         let first = found.scripts.first().or(found.refused.first().map(|(path, _)| path));
-        let example = with_slashes(first.expect("a search that finds nothing is an error"));
+        let example = first.expect("a search that finds nothing is an error").to_text();
         CommandError::user("--filter matches no test")
             .with_hint(format!("the pattern is matched against paths such as {example}"))
     }
