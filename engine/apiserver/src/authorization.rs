@@ -21,7 +21,7 @@ pub fn authorize(user: &User, request: &Request, cache: &WatchCache) -> Result<(
             let reads = !request.verb.mutating();
             let own = matches!(request.kind, Kind::Pod | Kind::Node | Kind::Lease | Kind::Event | Kind::CSI_NODE);
             let expands = request.kind == Kind::PersistentVolumeClaim && request.subresource == Subresource::Status;
-            // It stands for the node's drivers of devices, too.
+            // The kubelet also plays the node's device drivers, so it may write ResourceSlices.
             let publishes = request.kind == Kind::RESOURCE_SLICE;
             reads || own || expands || publishes || request.subresource == Subresource::Token
         }

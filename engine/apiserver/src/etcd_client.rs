@@ -437,7 +437,8 @@ impl EtcdClient {
     }
 
     fn send(&self, id: u64, group: u8, request: Request<EtcdValue>, delay: Duration, out: &mut Effects) {
-        // A request that has waited for a connection keeps its own cause.
+        // A request may have waited for a connection. Send it with its own cause, and not with that of the present
+        // event.
         let before = out.cause();
         out.because(self.open.get(&id).map_or(before, |open| open.cause));
         self.send_to(self.connection(group).member, id, request, delay, out);

@@ -353,7 +353,8 @@ impl ApiServer {
         setup: &Setup,
     ) -> Option<u64> {
         let costs = &setup.profile.api.work;
-        // This spares nearly all clients the selection.
+        // If all objects of the kind fit, so does any selection of them. This saves the selection for nearly all
+        // clients.
         if memory_of(kind, self.cache.stock(kind), costs) <= limit {
             return None;
         }

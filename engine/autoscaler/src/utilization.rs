@@ -26,7 +26,8 @@ pub(crate) enum Utilization {
     },
     /// On a node with GPUs nothing else counts.
     Gpu(f64),
-    /// The same on a node with ResourceSlices: the part of its fullest pool that is allocated, and the driver.
+    /// On a node with ResourceSlices only devices count: the allocated share of the fullest pool, and that pool's
+    /// driver.
     Devices(f64, Name),
 }
 

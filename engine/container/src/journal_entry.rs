@@ -24,7 +24,7 @@ pub enum JournalEntry {
     },
     Assigned {
         name: String,
-        /// Whether the next command sees the value. That of a subshell or a script is gone by then.
+        /// Whether the next command sees the value. A value that a subshell or a script has set is gone by then.
         lasts: bool,
         /// Whether the command had started a program or read anything before. Otherwise the value is a constant.
         is_computed: bool,

@@ -55,7 +55,7 @@ impl Controller for ClaimReleaser {
         if kind == Kind::ResourceClaim {
             return wake.key(change.object().key());
         }
-        // After a new list, the successor of a pod arrives as a change of it.
+        // After a relist, a pod that was recreated with the same name looks like an update of the old pod.
         let now = change.new.as_deref().and_then(Object::as_pod);
         for pod in [&change.old, &change.new].into_iter().flatten().filter_map(|object| object.as_pod()) {
             if now.is_none_or(|now| now.meta.uid != pod.meta.uid || devices::is_done(now)) {

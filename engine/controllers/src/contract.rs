@@ -185,7 +185,7 @@ impl Wake<'_> {
         self.wait(key, Awaited::Requeue, after);
     }
 
-    /// The same, with the reason for the trace.
+    /// Like `later`, and names the reason of the wait for the trace.
     pub(crate) fn wait(&mut self, key: Key, awaited: Awaited, length: Duration) {
         self.later.push((key, awaited, length));
     }

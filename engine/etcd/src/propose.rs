@@ -174,7 +174,7 @@ impl<V: Value> Member<V> {
                 self.fail_reads(EtcdError::Timeout, out);
             }
         }
-        // What follows has nothing to do with the requests that have just timed out.
+        // Restore the cause: the replies below have nothing to do with the requests that have just timed out.
         out.because(cause);
         if self.leader_wait_ends(setup).is_some_and(|at| at <= now) {
             for client in self.watchers.leaderless() {

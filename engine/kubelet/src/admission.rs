@@ -211,7 +211,8 @@ impl Kubelet {
         short
     }
 
-    /// The same beside pods with these totals, without extended resources.
+    /// The resources that a pod would lack beside pods that request `used` in total. Extended resources are not
+    /// checked.
     fn list_shortages(&self, spec: &PodSpec, used: Totals) -> Vec<Short> {
         let has = &self.offer.resources;
         let wants = &spec.terms.requests.effective;

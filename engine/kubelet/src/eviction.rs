@@ -40,7 +40,7 @@ const IMMEDIATE: u64 = 1;
 pub(super) struct Evictions {
     /// The amounts that would be available without the usage of pods and images.
     bases: BTreeMap<Signal, i64>,
-    /// While process IDs are limited: the processes that were not counted when that began. See `process_ids`.
+    /// While process IDs are limited: the number of uncounted processes when that limit began. See `process_ids`.
     pub(super) further_processes: Option<i64>,
     /// What programs have written to folders of the node, by path. [bytes]
     pub(super) folders: BTreeMap<Name, i64>,
@@ -199,7 +199,8 @@ impl Kubelet {
         Some((left.clamp(0, capacity), capacity))
     }
 
-    /// The same for a threshold. A hard one for memory also holds for the limit that all pods share.
+    /// Like `observe`, for a threshold. A hard threshold for memory also applies to the memory limit that all pods
+    /// share.
     fn observe_for(&self, threshold: &Threshold, setup: &Setup, now: Instant) -> Option<(i64, i64)> {
         let (available, capacity) = self.observe(threshold.signal, setup, now)?;
         if threshold.signal == Signal::Memory

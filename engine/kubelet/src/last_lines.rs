@@ -95,7 +95,7 @@ fn has_text(line: &str) -> bool {
 
 fn add_line(lines: &mut Vec<LastLine>, new: LastLine) {
     if new.text.is_empty() || new.text.len() > MAX_LENGTH {
-        // An earlier line would be taken for the last one of this failure.
+        // The new line is not kept. Drop the earlier lines too, or one of them would be reported for this failure.
         return lines.retain(|line| !line.has_same_printer(&new));
     }
 

@@ -112,7 +112,7 @@ impl Memory {
         let own = step.map_or(0, |(at, usage)| usage.after(since - *at));
         let started = self.started.iter().map(|(at, usage)| usage.after(now.since(*at)));
         let of_programs = started.fold(own, i64::saturating_add).max(self.demanded).saturating_add(self.queued);
-        // Files that take the whole limit leave no room for a process.
+        // Count at least an idle process beside the files, so that files which take the whole limit exceed it.
         if self.in_files > 0 { of_programs.max(IDLE).saturating_add(self.in_files) } else { of_programs }
     }
 

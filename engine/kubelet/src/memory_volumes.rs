@@ -73,13 +73,14 @@ impl PodWorker {
         self.shared.as_deref_mut().expect("the pod has volumes").in_memory = files;
     }
 
-    /// The part of the orphaned files that leaves the n-th container less than its own limit.
+    /// How much of the files of ended containers counts against the n-th container's limit: the part for which the
+    /// pod's limit has no other room.
     fn find_inherited_part(&self, n: usize, orphaned: i64) -> i64 {
         let spec = &self.pod().spec.api;
         match (self.actuated(n).and_then(memory::limit), find_limit_of_pod(spec)) {
             (Some(own), Some(of_pod)) => (orphaned - (of_pod - own).max(0)).max(0),
             (Some(_), None) => 0,
-            // Without a limit only the node's memory is concerned, for which the files count once.
+            // Without a limit, only the node's memory matters. Count the files once, for the first regular container.
             (None, _) if n == self.init_containers.len() => orphaned,
             (None, _) => 0,
         }

@@ -33,7 +33,7 @@ fn signed(bytes: u64) -> i64 {
 }
 
 impl PodWorker {
-    /// The node's disk as a container sees it whose volumes are mounted.
+    /// The node's disk as a container of this pod sees it, once the pod's volumes are mounted.
     pub(super) fn node_disk(&self, ctx: &Context<'_, '_>) -> Option<Disk> {
         let given = ctx.setup.nodes.get(ctx.index as usize)?.disk.map(|size| (size, ctx.images.bytes()));
         let (size, taken) = given.or_else(|| implied(ctx.setup, ctx.index))?;

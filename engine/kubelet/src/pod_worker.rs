@@ -335,7 +335,7 @@ impl PodWorker {
             }
             // Upstream tries every second. Here the network requests the sync when it is ready.
             Some(SyncError::NetworkNotReady) => return None,
-            // That sync would only send a readiness probe, and one is on its way.
+            // The periodic sync would only send a readiness probe, and such a probe is already in flight.
             None if self.awaits_answer_of_component() => return None,
             None if self.containers().any(Container::awaits_readiness_probe) => ctx.setup.flags.kubelet.sync_frequency,
             None => return None,

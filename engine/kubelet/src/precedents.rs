@@ -45,7 +45,7 @@ struct Precedent {
     ready: Vec<(Arc<PodSpec>, usize)>,
     /// For each pod, the time from the start of its last container until all were ready, in ascending order. [s]
     starts: Vec<u64>,
-    /// Those of the nodes on which containers were ready.
+    /// The architectures of the nodes on which containers were ready.
     architectures: BTreeSet<Name>,
 }
 

@@ -17,7 +17,8 @@ impl Kubelet {
         self.pods.values().map(PodWorker::count_further_processes).sum()
     }
 
-    /// Reports if those that have started or ended since the IDs were limited would make a difference.
+    /// Reports an assumption if the uncounted processes that have started or ended since the IDs were limited would
+    /// make a difference.
     pub(super) fn check_process_ids(&self, setup: &Setup, out: &mut Effects) {
         let Some(at_first) = self.evictions.further_processes else { return };
         let Some((counted, capacity)) = self.observe(Signal::Pid, setup, out.now()) else { return };
@@ -31,7 +32,8 @@ impl Kubelet {
         }
     }
 
-    /// A pod is evicted for the lack of process IDs. Reports if another one of its priority has more processes.
+    /// Called when a pod is evicted for lack of process IDs. Reports an assumption if another pod of the same priority
+    /// has more processes.
     pub(super) fn check_victim_of_process_ids(&self, victim: Uid, out: &mut Effects) {
         let Some(victim) = self.pods.get(&victim) else { return };
         let now = out.now();

@@ -18,7 +18,7 @@ impl Kubelet {
         self.add_standing_override_for(word, Origin::Script.as_cause());
     }
 
-    /// The same, with the cause of the probes' results.
+    /// Like `add_standing_override`, and names the cause of the probes' results.
     #[doc(hidden)]
     pub fn add_standing_override_for(&mut self, word: &Arc<StandingOverride>, cause: RecordId) {
         self.standing.retain(|(before, _)| !word.covers(before));

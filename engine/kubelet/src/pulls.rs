@@ -28,7 +28,7 @@ impl PodWorker {
         self.ensure_image(n, ctx);
     }
 
-    /// The same, once the pod's credentials are known.
+    /// The rest of `fetch`, once the pod's credentials are known.
     pub(super) fn ensure_image(&mut self, n: usize, ctx: &mut Context<'_, '_>) {
         let image = self.locate(n).1.image.clone();
         if let Err(error) = validate_reference(&image) {
@@ -94,7 +94,7 @@ impl PodWorker {
         let image = self.locate(n).1.image.clone();
         let Some(pull) = &mut self.syncs.active_mut().pull else { return };
         pull.began = ctx.out.now();
-        // The pull before it in the queue may belong to any other pod.
+        // Restore this pull's own cause, because the previous pull in the queue may belong to another pod.
         ctx.out.because(pull.cause);
         let waited = pull.began.since(pull.queued);
         if waited > Duration::ZERO {

@@ -17,9 +17,9 @@ use super::resources::Amounts;
 use super::state::{PodWorker, StartWork};
 use super::{Context, Kubelet};
 
-/// Other programs and demands change the shares at any time.
+/// How often the CPU is divided anew. Other programs and demands can change the shares at any time.
 const STEP: Duration = Duration::from_millis(500);
-/// A program that has yet to do its work does not listen before this time has passed.
+/// Stands for "never": a program does not listen until it has had the CPU time for its start.
 const UNTIL_FURTHER_NOTICE: Duration = Duration::from_secs(100 * 365 * 86_400);
 
 fn request_step(node: u32, at: Instant, out: &mut Effects) {

@@ -38,7 +38,8 @@ impl Kubelet {
         self.pods.values().filter(|worker| !worker.is_protected()).map(|worker| worker.uid)
     }
 
-    /// Memory that grows in one step may pass both limits, of which it meets the lower one first.
+    /// Whether the node itself is out of memory. Memory that grows in one step may pass both the node's capacity and
+    /// the pods' common limit, and then the lower of the two counts.
     fn is_node_out_of_memory(&self, setup: &Setup, at: Instant) -> bool {
         let Some(left) = self.left(Signal::Memory, setup, at) else { return false };
         left <= 0 && self.find_memory_left_for_pods(setup, at).is_none_or(|for_pods| left < for_pods)

@@ -52,7 +52,7 @@ impl DeviceId {
 }
 
 impl ClaimName {
-    /// For a pod without a status.
+    /// Like `of`, for a pod that has no status yet.
     pub fn of_entry(entry: &PodResourceClaim) -> Self {
         entry.resource_claim_name.as_deref().map_or(ClaimName::NotCreated, |name| ClaimName::Given(name.into()))
     }

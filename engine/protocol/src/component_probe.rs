@@ -10,7 +10,7 @@ use kernel::Duration;
 pub struct ComponentProbe {
     pub process: Process,
     pub which: ProbeKind,
-    /// Whether the probe asks another port than the one at which the flags let the component listen.
+    /// Whether the probe's port differs from the port on which the component listens according to its flags.
     pub misses_port: bool,
     /// `None` unless the probe uses HTTP.
     pub request: Option<ProbeGet>,

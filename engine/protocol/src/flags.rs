@@ -1,6 +1,6 @@
 //! The flags of the components that no other part of the setup holds, with upstream's defaults.
 //!
-//! The tables in `simulation::settings` give each field its name, its meaning and its range.
+//! The tables in `project::settings` give each field its name, its meaning and its range.
 //!
 //! Models: kubernetes v1.36.2 pkg/controller/*/config/v1alpha1/defaults.go, pkg/controlplane/apiserver/options,
 //! pkg/kubelet/apis/config/v1beta1/defaults.go, pkg/proxy/apis/config/v1alpha1/defaults.go.

@@ -134,7 +134,7 @@ impl Registries {
 
     /// Handles a pull of a node: returns the event with the result, and its delay.
     pub fn serve(&mut self, request: &PullRequest, now: Instant) -> (Duration, Event) {
-        // A private registry does not tell strangers which images it has.
+        // A refused login comes first: a private registry does not reveal which images it has.
         let refusal = request.denial.or(request.missing.then_some(Failure::NotFound));
         let answer = match (self.answer(&request.image, now), refusal) {
             (Ok(_), Some(failure)) => Err(failure),

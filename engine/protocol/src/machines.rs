@@ -45,7 +45,7 @@ pub struct NodeSpec {
     pub allocatable: Vec<(Name, Name)>,
     /// Maximum number of volumes, by CSI driver.
     pub volume_limits: Vec<(Name, u32)>,
-    /// What its drivers publish for dynamic resource allocation.
+    /// What the node's drivers publish for dynamic resource allocation.
     #[doc(hidden)]
     pub devices: Option<Arc<NodeDevices>>,
 }
@@ -54,7 +54,7 @@ pub struct NodeSpec {
 #[derive(Clone, Debug, Default, PartialEq)]
 #[doc(hidden)]
 pub struct NodeDevices {
-    /// The node whose name the slices have. Empty for a description.
+    /// The node that is named in the slices. Empty if the devices come from a description.
     pub origin: Name,
     pub slices: Vec<(Name, ResourceSliceSpec)>,
     /// The DeviceClasses that are installed with the drivers.
@@ -62,7 +62,8 @@ pub struct NodeDevices {
 }
 
 impl NodeDevices {
-    /// Those of a node with these slices. A new machine has no taints. `None` without slices.
+    /// The devices of a node with these slices, without their taints, which a new machine would not have. `None`
+    /// without slices.
     pub fn of_slices<'a>(node: &Name, slices: impl IntoIterator<Item = &'a Arc<Object>>) -> Option<Arc<Self>> {
         let read = |slice: &Arc<Object>| Some((slice.meta().name.clone(), devices::read_slice(slice)?));
         let mut slices = Vec::from_iter(slices.into_iter().filter_map(read));
@@ -72,7 +73,7 @@ impl NodeDevices {
         (!slices.is_empty()).then(|| Arc::new(NodeDevices { origin: node.clone(), slices, classes: Vec::new() }))
     }
 
-    /// The slices of such a machine, with their names.
+    /// The slices that a machine with these devices publishes as `node`, with their names.
     pub fn list_slices(&self, node: &str) -> Vec<(Name, ResourceSliceSpec)> {
         let mut slices = self.slices.clone();
         if *self.origin == *node {

@@ -41,7 +41,7 @@ pub struct Setup {
     pub like: Option<Distribution>,
     /// Whether only etcd runs: no API server, no nodes.
     pub only_etcd: bool,
-    /// Whether only the scheduler goes on once the cluster has started. The host of the run then feeds it.
+    /// Whether only the scheduler runs once the cluster has started. The host of the run then sends it its events.
     #[doc(hidden)]
     pub only_scheduler: bool,
     /// The price of a node for an hour, by its instance type. [millionths]

@@ -59,9 +59,9 @@ enum Outcome {
 /// What a cycle means for the ResourceClaims of its pod.
 #[derive(Clone, Debug)]
 enum DeviceOutcome {
-    /// What they need on the chosen node.
+    /// What the claims need on the chosen node.
     Plans(Vec<ClaimPlan>),
-    /// This one has to give up its devices.
+    /// This claim keeps the pod from a node, and has to give up its devices.
     Stranded(DeviceClaim),
     Error(String),
 }
@@ -102,7 +102,7 @@ impl Scheduler {
             let pod = waiting.pod.clone();
             let uid = pod.uid;
             let attempt = waiting.attempts;
-            // Only an explanation says what has woken the pod.
+            // Only an explanation shows what has woken the pod, and only a full trace has explanations.
             let woken = (setup.trace == TraceLevel::Full).then(|| waiting.woken.clone());
             out.because(waiting.cause);
             if self.is_traced {
@@ -134,7 +134,7 @@ impl Scheduler {
         }
     }
 
-    /// Explains the decision if it is told what has `woken` the pod.
+    /// Runs a scheduling cycle. With `woken`, which says what has woken the pod, the decision is also explained.
     fn run_cycle(&mut self, pod: Arc<PodInfo>, attempt: u32, woken: Option<Woken>, setup: &Setup) -> Running {
         let configuration = self.configuration.clone();
         let fallback;
@@ -225,8 +225,8 @@ impl Scheduler {
     pub(super) fn decided(&mut self, uid: Uid, out: &mut Effects) {
         let Some(mut running) = self.running.take_if(|running| running.pod.uid == uid) else { return };
         let Some(waiting) = self.queue.get_mut(uid) else { return };
-        // The pod and its Events stay as they are if this attempt ends like the last one. The limit of requests sees
-        // nothing of it either, so only the trace would.
+        // Short cut: if this attempt ends like the last one, the pod and its Events stay as they are. No request is
+        // sent, so only the trace would show the attempt.
         if let Some(reported) = &waiting.reported
             && let Outcome::Refused(refusal) = &running.outcome
             && running.devices.is_none()

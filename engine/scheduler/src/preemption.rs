@@ -145,7 +145,7 @@ fn skip_dry_runs(decision: &mut Decision) -> String {
     let possible = decision.rejected.iter().filter(|(_, rejection)| !rejection.unresolvable).count();
     let mut counts = BTreeMap::new();
     if possible > 0 {
-        // Upstream makes its dry runs all the same, so they take their virtual time.
+        // Upstream makes its dry runs even in this case, so count their virtual time.
         decision.work.tried(possible);
         counts.insert(NO_VICTIMS.to_owned(), possible as u32);
     }

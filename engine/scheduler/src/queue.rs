@@ -43,7 +43,7 @@ pub(super) struct Waiting {
     pub(super) woken: Woken,
     /// Whether it has waited out a back-off since its last attempt.
     pub(super) has_backed_off: bool,
-    /// What its last attempt has found in its status and Events, if the pod has not changed since.
+    /// What the last attempt has found in the pod's status and Events. `None` if the pod has changed since.
     pub(super) reported: Option<Reported>,
     rejected_by: Vec<Plugin>,
     /// The PreEnqueue plugin that holds it back.
@@ -90,7 +90,7 @@ pub(super) struct SchedulingQueue {
     orders: u64,
 }
 
-/// Where the pods wait. It is apart from the pods, so that moving a pod takes a single look-up.
+/// The queue in which each pod waits. This is stored apart from the pods, so that moving a pod takes a single look-up.
 #[derive(Clone, Debug, Default)]
 struct Places {
     /// By priority (highest first), then by age.

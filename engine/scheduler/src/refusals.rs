@@ -57,11 +57,11 @@ impl Refusals {
         }
         let need = cache.prepare_need(pod)?;
         let entry = self.entries.iter().find(|entry| entry.spec.terms == *pod.terms() && entry.need == need)?;
-        // `prepare_need` has just counted the changes of devices, so the number is compared again.
+        // `prepare_need` may just have counted changes of devices, so compare the number of changes again.
         (self.changes == cache.nodes().count_changes() && is_anonymous(pod, cache)).then_some(&entry.refusal)
     }
 
-    /// Keeps the result of a search, unless more than the nodes and the pod's terms and need have decided it.
+    /// Keeps the result of a search, if it depends only on the nodes, the pod's terms and the pod's need of devices.
     pub fn remember(&mut self, pod: &PodInfo, profile: &Profile, refusal: &Arc<Refusal>, cache: &mut Cache) {
         // A search of all nodes leaves the start of the next one where it was.
         let is_complete = refusal.evaluated > 0 && refusal.evaluated as usize == cache.nodes().order().len();
@@ -86,7 +86,7 @@ impl Refusals {
     }
 }
 
-/// Whether neither a nomination nor the default spreading tells the pod from others with its terms.
+/// Whether the pod is scheduled like any other pod with the same terms: no nomination and no default spreading applies.
 fn is_anonymous(pod: &PodInfo, cache: &Cache) -> bool {
     pod.nominated.is_none() && !cache.has_nominations() && cache.owners.selector(pod).is_none()
 }

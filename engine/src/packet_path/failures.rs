@@ -32,10 +32,10 @@ const MAX_OF_ADDRESS: usize = 4;
 pub struct FailedRequests {
     pub first: Instant,
     pub last: Instant,
-    /// When a request had another result. A successful request of a stream does not set it.
+    /// When a later request had another result. A successful request of a stream does not set this.
     pub until: Option<Instant>,
     pub client: Requester,
-    /// As the client has named it, so it may be the value of a Secret. It is empty for a stream.
+    /// The address as the client has named it, which may be the value of a Secret. Empty for a stream.
     pub address: String,
     pub target: Option<(Kind, Key)>,
     pub failure: RequestFailure,
@@ -112,7 +112,7 @@ impl PacketPath {
         let Some((named, address)) = self.failures.under_way.remove(&(*place, id)) else { return };
         let failure = match reply {
             Reply::Failed(error) => Some(RequestFailure::Network(error.clone())),
-            // Such a reply says what wavetank lacks, and nothing about the cluster.
+            // A reply with a notice reports a feature that is not simulated, and says nothing about the cluster.
             Reply::Http(reply) if reply.read_notice().is_some() => return,
             Reply::Http(reply) if reply.status < 400 => None,
             Reply::Http(reply) if address == cluster.setup.services.api_server() => read_refusal(reply),
@@ -170,7 +170,7 @@ impl Failures {
         cluster: &Cluster<'_>,
         out: &Out,
     ) {
-        // `ping` stands for a connection to this port, which is always refused.
+        // `ping` is simulated as a connection to port 0, which is always refused. That is not a failed request.
         if port.number == 0 {
             return;
         }
@@ -205,7 +205,7 @@ impl Failures {
     pub fn note_stopped_request(&mut self, attempt: &Attempt<'_>, by: Obstacle, cluster: &Cluster<'_>, out: &Out) {
         let Some(denial) = &out.denial else { return };
         let is_lookup = by == Obstacle::Dns;
-        // A DNS server may be kept from the API server while it answers the lookup.
+        // The dropped packet may be the DNS server's own request to the API server, and not the client's lookup.
         let is_of_name_server = || cluster.dns_pods().iter().any(|(node, pod)| is_sent_by(denial, *node, *pod));
         if by == Obstacle::Policy || is_lookup && !is_of_name_server() {
             let target = Some((Kind::Service, attempt.spec.service.clone()));

@@ -18,7 +18,8 @@ use protocol::inside::{Caller, InsideEvent, Place};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Out {
     actions: Vec<Action>,
-    /// Why policies have last dropped a packet. A step that reads it clears it before it sends its own packets.
+    /// Why policies have dropped the last dropped packet. A step that reads this field clears it before sending
+    /// packets.
     pub(super) denial: Option<Arc<Denial>>,
 }
 

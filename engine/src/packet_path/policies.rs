@@ -141,7 +141,8 @@ impl PacketPath {
         let lacks_client = matches!(packet.sender, Sender::Pod(node, pod) if cluster.pod_on(node, pod).is_none());
         let lacks_server = matches!(to, Destination::Pod(to) if cluster.pod_on(to.node, to.pod).is_none());
         if lacks_client || lacks_server {
-            // The labels of a deleted pod are unknown, so any change of the policies may have been the repair.
+            // The labels of a deleted pod are unknown. So assume that the packet is still denied only if no policy has
+            // changed.
             let policies = cluster.list_policies(&denial.policies[0].namespace);
             return policies.iter().all(|policy| policy.meta().resource_version <= denial.revision)
                 && denial.policies.iter().all(|key| cluster.store.object(Kind::NetworkPolicy, key).is_some());
@@ -187,7 +188,7 @@ impl Cluster<'_> {
         }
     }
 
-    /// `to`: the end with its port. If the packet is dropped, `out` gets the reason.
+    /// `to` is the receiving end, with its port. If the packet is dropped, `out` gets the reason.
     fn allows(&self, packet: FirstPacket, to: (End<'_>, Destination, u16), name: &str, out: &mut Out) -> bool {
         let (to, destination, port) = to;
         let node = if let Destination::Pod(receiver) = destination { Some(receiver.node) } else { None };

@@ -100,7 +100,8 @@ impl Cluster<'_> {
         }
     }
 
-    /// In a saved cluster, the range that follows from a new node's number may be that of another, or have saved pods.
+    /// Finds a free pod range for a new node. In a saved cluster, the range that follows from the node's number may
+    /// belong to another node, or contain addresses of saved pods.
     fn find_free_range(&self, node: u32, out: &mut Out) {
         let used: BTreeSet<Ipv4Addr> = (0..node).map(|other| self.setup.pod_network(other)).collect();
         let saved = self.kubelets[node as usize].precedents();

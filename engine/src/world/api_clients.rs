@@ -36,7 +36,7 @@ use protocol::user::User;
 const MAX_GROUPS: usize = 100;
 /// Interval at which the running pods are found.
 const LOOK: Duration = Duration::from_secs(1);
-/// Interval at which the size of what they read is compared with their memory.
+/// Interval at which the size of the objects that clients read is compared with the memory of their pods.
 const MEMORY_CHECK: Duration = Duration::from_secs(10);
 /// Time after which the first packet of a connection is sent again; it doubles.
 const RESEND: Duration = Duration::from_secs(1);

@@ -36,7 +36,7 @@ pub(super) struct ComponentProbes {
     is_check_due: bool,
     /// The components whose first container has started.
     started: BTreeSet<Process>,
-    /// When the API servers give up that have started while no member of etcd ran.
+    /// For each API server that has started while no member of etcd ran: when it gives up connecting.
     dial_deadlines: BTreeMap<u8, Instant>,
     /// What is wrong with the containers that have started with a problem.
     pub(super) problems: BTreeMap<Process, StartEffect>,
@@ -145,7 +145,7 @@ impl World {
             return self.answer_probe(process, which, Outcome::Refused, cause);
         }
         if self.is_hanging(process) {
-            // This arrives just before the kubelet's own timer, and gives the timeout its cause.
+            // Send the timeout just before the kubelet's own timer fires, so that the hang is recorded as its cause.
             let cause = self.faults.find_record(&Target::Hangs(process)).unwrap_or(cause);
             let answer = InsideEvent::Probed { process, which, outcome: Outcome::Timeout };
             return self.push_inside(probe.timeout - Duration::from_nanos(1), answer, cause);
@@ -180,7 +180,7 @@ impl World {
 
     pub(super) fn answer_probe(&mut self, process: Process, which: ProbeKind, outcome: Outcome, cause: RecordId) {
         if outcome == Outcome::Timeout && !self.is_hanging(process) {
-            // The process has continued in time.
+            // The process has stopped hanging before the timeout, so the probe succeeds after all.
             return self
                 .override_component(process, Override::Answers { which, outcome: Outcome::Ok, is_healthy: false });
         }

@@ -23,7 +23,7 @@ pub(super) struct Extensions {
     unavailable: Arc<[Name]>,
     /// Whether CSINodes were saved with limits, or a client has asked for that kind.
     pub(super) has_csi_nodes: bool,
-    /// The same for DeviceClasses and ResourceSlices.
+    /// Like `has_csi_nodes`, for DeviceClasses and ResourceSlices.
     pub(super) has_devices: bool,
 }
 

@@ -28,7 +28,7 @@ pub(super) struct Faults {
     /// The names of active faults, with the record of their beginning.
     book: BTreeMap<Arc<str>, RecordId>,
     active: ActiveFaults,
-    /// The targets whose faults were mended last, each with the record of its fault's end; and when.
+    /// The targets whose faults ended last, each with the record of that end. `released_at` says when.
     released: BTreeMap<Target, RecordId>,
     released_at: Instant,
     begun: u64,
@@ -82,7 +82,7 @@ impl Faults {
         self.active.ids_of(target).find_map(|id| self.record_of(id))
     }
 
-    /// The same among the faults that have a matching part.
+    /// Like `find_record`, among the faults that have a part for which `which` is true.
     pub(super) fn find_record_with(&self, target: &Target, which: impl Fn(&Fault) -> bool) -> Option<RecordId> {
         let has_part = |id: &FaultId| self.active.get(*id).is_some_and(|fault| fault.parts.iter().any(&which));
         self.active.ids_of(target).filter(has_part).find_map(|id| self.record_of(id))
@@ -165,7 +165,7 @@ impl World {
         over.into_iter().map(|(_, name)| name).collect()
     }
 
-    /// The record of the fault that has just let go of one of these targets, or else the present cause.
+    /// The record of the fault that has just ended for one of these targets, or else the present cause.
     pub(super) fn find_release(&self, targets: &[Target]) -> RecordId {
         if self.faults.released_at != self.now || self.cause != Origin::Script.as_cause() {
             return self.cause;

@@ -25,7 +25,7 @@ pub(super) type Hanging = BTreeMap<Process, Hung>;
 pub(super) struct Hung {
     /// Events for it since then, in order.
     held: Vec<Queued>,
-    /// The cause of a SIGTERM that it got meanwhile.
+    /// The cause of a SIGTERM that the process received while it hung.
     terminated: Option<RecordId>,
 }
 

@@ -72,7 +72,7 @@ fn find_in_tree(tree: &Tree, path: &str) -> Option<PathKind> {
     })
 }
 
-/// What is at `path` if something of a kind is at `known`.
+/// What is at `path`, given that `known` has this kind: the same kind, or a directory if `path` is above `known`.
 fn deduce(path: &str, known: &str, kind: PathKind) -> Option<PathKind> {
     Some(if strip_folder(known, path)?.is_empty() { kind } else { PathKind::Directory })
 }

@@ -140,7 +140,8 @@ impl World {
         self.outside.as_mut()?.replies.remove(&number)
     }
 
-    /// The probes of components pass events to kubelets at once, which no handler with `Effects` may do.
+    /// Handles probes of components directly. They pass events to kubelets at once, which a handler with `Effects` must
+    /// not do.
     pub(super) fn pass_inside(&mut self, event: InsideEvent, cause: RecordId) {
         match event {
             InsideEvent::CheckComponents => self.because(cause, World::check_components),

@@ -18,7 +18,7 @@ type Edit = Arc<dyn Fn(&mut Setup) + Send + Sync>;
 pub(super) struct OwnSetups {
     /// What processes will read when they start.
     written: BTreeMap<Process, Edit>,
-    /// What scripts have set, the oldest first. It wins over the files.
+    /// The settings that scripts have made, the oldest first. They override the files.
     scripted: BTreeMap<Process, Vec<Edit>>,
     running: BTreeMap<Process, OwnSetup>,
 }

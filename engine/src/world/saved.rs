@@ -19,15 +19,16 @@ pub(super) fn fill(member: &mut Member<EtcdValue>, setup: &Setup) {
     member.fill(setup.objects.iter().map(put));
 }
 
-/// A free /24 for each node whose own has addresses of machines or of other nodes' pods, or overlaps another's.
+/// Finds a free /24 for each node whose own range overlaps another node's, or contains addresses of machines or of
+/// other nodes' pods.
 ///
-/// Calico ignores `spec.podCIDR`, and Azure CNI sets none. It would not do to skip the addresses that are in use,
+/// Calico ignores `spec.podCIDR`, and Azure CNI sets none. Skipping the addresses that are in use would not be enough,
 /// because they may fill the whole range.
 fn replace_shared_ranges(setup: &Setup, numbers: &BTreeMap<&Name, u32>) -> Vec<(u32, Ipv4Addr)> {
     let to_block = |address: Ipv4Addr| u32::from(address) >> 8;
     let nodes = 0..setup.nodes.len() as u32;
 
-    // Each /24 that is in use, with its node if only the pods of one use it.
+    // Each /24 that is in use. If the pods of only one node use it, the value is that node.
     let mut owners = BTreeMap::from_iter(nodes.clone().map(|node| (to_block(setup.node_ip(node)), None)));
     for pod in setup.objects.iter().filter_map(|object| object.as_pod()) {
         if let Some(address) = pod.status.pod_ip

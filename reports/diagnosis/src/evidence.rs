@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Nanos;
 
-/// Its lists have limits, and older runs have none of them. So what they lack is unknown.
+/// The lists have a maximum length, and older runs have none of them. So a missing entry proves nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Evidence {
@@ -20,7 +20,7 @@ pub struct Evidence {
 /// The last line with text that a program has printed. A line that repeats is listed only once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LastLine {
-    /// When the line was first the last one.
+    /// When this line first appeared as the program's last line.
     pub at: Nanos,
     pub pod: ObjectName,
     pub container: String,

@@ -4,7 +4,7 @@ use go::humanize::counted;
 use references::{ObjectId, ObjectName, Relation};
 use serde::Serialize;
 
-/// A longer chain is preceded by its ends, so that the reader finds them in this many lines.
+/// A chain with more lines is preceded by its causes, so that the reader finds them within this many lines.
 const FIRST_LINES: usize = 5;
 
 /// An object that is not as it should be. A chain branches where several things are wrong.
@@ -22,7 +22,7 @@ pub struct Link {
     pub next: Vec<Link>,
     #[serde(skip)]
     pub problem: Problem,
-    /// What the link before this one does with the object; `None` if no reference joins the two.
+    /// How the object of the previous link refers to this object; `None` if no reference joins the two.
     #[serde(skip)]
     pub relation: Option<Relation>,
     /// Whether the text names a cause of its own, beside those of the next links.
@@ -69,13 +69,14 @@ pub enum Problem {
     NotReady {
         container: String,
     },
-    /// The link is about no object, but about the last request of the container in the link before it.
+    /// The link is not about an object, but about the last request of the container in the previous link.
     FailedRequest,
     /// A pod or a Job has failed for good.
     Failed,
     /// The object is being deleted, and still has this finalizer.
     Finalizer(String),
-    /// The object is well, but holds what the link before it needs: a host port, a claim, the CPU of a node.
+    /// The object is healthy, but holds what the previous link needs, such as a host port, a claim or the CPU of a
+    /// node.
     Holds,
     /// The object waits for one that is earlier in the chain.
     Circle,

@@ -64,7 +64,7 @@ pub struct Measures {
     /// Of the whole run, from its account.
     #[serde(flatten)]
     pub totals: Totals,
-    /// Also of the whole run.
+    /// Like `totals`, this covers the whole run.
     #[doc(hidden)]
     pub allocation: Allocation,
 }
@@ -107,7 +107,7 @@ const FIGURES: [Figure; 12] = [
     Figure { key: "pending_p99", title: "pending time p99", unit: "ms", of: |v| v.wait(99) },
 ];
 
-/// Only the table has it.
+/// This figure appears only in the table.
 const PENDING_P95: Figure = Figure { key: "pending_p95", title: "pending time p95", unit: "ms", of: |v| v.wait(95) };
 
 /// Shown if a run knows them.
@@ -213,7 +213,7 @@ impl Comparison {
         format!("stranded: free, but too little of it on a node for a pod of {cpu}m CPU and {mebibytes} MiB\n")
     }
 
-    /// If so, no pod is left, and the last instant says nothing.
+    /// Whether the runs have Jobs, and no pod is left at the end. The measures of the last instant then mean nothing.
     fn have_jobs_ended(&self) -> bool {
         let mut runs = self.variants.iter().flat_map(|variant| &variant.runs);
         self.has_jobs() && runs.all(|(_, run)| run.pods + run.pending == 0)

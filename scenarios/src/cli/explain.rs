@@ -63,7 +63,7 @@ pub(super) struct ExplainArgs {
 /// Pixels of the PNG per unit of the SVG.
 const SCALE: f64 = 2.0;
 
-/// It is no plain `PathBuf`, whose parser `letter_case` would replace.
+/// This is not a plain `PathBuf`, because `letter_case` would replace the parser of that type.
 #[derive(Clone, Debug)]
 pub(super) struct PictureFile(pub PathBuf);
 

@@ -21,7 +21,7 @@ pub(super) fn correct_paths(command: Command) -> Command {
     command.mut_args(correct_argument).mut_subcommands(correct_paths)
 }
 
-/// The same for a path that stays text, as in the question of `what-if`.
+/// Corrects the letter case of a path that is kept as text, as in the question of `what-if`.
 pub(super) fn correct_text(typed: &str) -> String {
     if IGNORES_CASE { correct_path(Path::new(typed)).to_text() } else { typed.to_owned() }
 }

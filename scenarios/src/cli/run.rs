@@ -287,7 +287,7 @@ pub(super) fn quietly(script: &Path, profile: Option<String>) -> Result<(Option<
     Ok((Some(trace.ok_or_else(|| CommandError::user("the trace of the run could not be written"))?.clone()), code))
 }
 
-/// `None` if the run writes no trace, about which `why` could be asked.
+/// `None` if the run writes no trace, because `why` needs the trace.
 fn make_recipe(script: &Script, options: &Options, run: &Run, args: &RunArgs) -> Option<Recipe> {
     if !args.format.contains(&Format::Trace) {
         return None;

@@ -52,7 +52,8 @@ impl MetricsServer {
         });
     }
 
-    /// The demand on a target with any stress, its start, and the number of running pods to which it applies.
+    /// The demand on a stressed target, the time at which the demand began, and the number of running pods that share
+    /// it.
     #[doc(hidden)]
     pub fn find_demand(&self, target: &Target) -> Option<(&Demand, Instant, u64)> {
         let workload = self.workloads.get(target)?;

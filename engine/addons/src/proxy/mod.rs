@@ -189,7 +189,8 @@ impl Proxy {
         }
     }
 
-    /// Lets the last change wait for a new sync at an instant, or for the sync that is already planned.
+    /// Records that the last change waits for a sync: a `new` sync at that instant, or else the sync that is already
+    /// planned.
     fn await_sync(&mut self, new: Option<Instant>, setup: &Setup, out: &mut Effects) {
         out.because(self.cause);
         if let Some(at) = new {

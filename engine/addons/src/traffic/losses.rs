@@ -37,7 +37,7 @@ pub struct Window {
 pub struct LostRequest {
     /// The record with which its stream began.
     pub stream: RecordId,
-    /// The node of the client, or whose node port it has used.
+    /// The client's node, or the node whose node port the client has used.
     pub from: u32,
     /// Whether the rules of that node have chosen the pod, and not a load balancer.
     pub follows_rules: bool,

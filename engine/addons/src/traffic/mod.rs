@@ -60,7 +60,7 @@ pub struct Context<'a> {
     pub setup: &'a Setup,
     /// Whether the link between two nodes is cut in either direction.
     pub cut: &'a dyn Fn(u32, u32) -> bool,
-    /// The cause of requests that a fault stops on their way; 0 leaves it to the world.
+    /// The record of the fault that stops requests on their way. With 0, the world looks for that fault.
     pub fault: RecordId,
     /// `None` while nothing can be in the way of a request.
     pub path: Option<&'a dyn Path>,

@@ -17,9 +17,9 @@ const PATH: &str = "/metadata/managedFields";
 
 /// What a client wants to happen to the managers.
 pub(super) enum Sent {
-    /// It has sent none, or invalid ones.
+    /// The client has sent no managers, or invalid ones.
     Nothing,
-    /// It has sent an empty list, or one with an empty entry.
+    /// The client has sent an empty list, or a list with an empty entry.
     Reset,
     Replacement(Managers),
 }
@@ -40,7 +40,8 @@ pub(super) fn read(context: &Context<'_>, current: &Object) -> Sent {
     Sent::Replacement(present.replaced_by(entries, &api_json::to_json(current), Type::of(request.kind, None)))
 }
 
-/// The object to which a patch is applied. Its managers are costly, so it has them only if the patch names them.
+/// The object to which a patch is applied. `managedFields` are costly to build, so they are included only if the patch
+/// names them.
 pub(super) fn object_to_patch(current: &Object, patch: &Value) -> Value {
     if names_managers(patch) { api_json::with_managed_fields(current) } else { api_json::to_json(current) }
 }

@@ -56,7 +56,7 @@ impl Load {
         self
     }
 
-    /// The same for a pod that is to be placed in this cluster.
+    /// Like `with`, and also notes whether the pod needs devices of this cluster.
     pub fn with_placed(mut self, pod: &PodInfo, cluster: &Fitting) -> Self {
         if cluster.cache.devices().are_needed_by(pod) {
             self.with_devices.push(Arc::new(pod.clone()));

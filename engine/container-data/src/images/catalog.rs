@@ -186,7 +186,7 @@ impl Images {
         Some(outcomes[table.position(name, tag)?])
     }
 
-    /// Sets the traits of images; the first entry that fits holds. They stay as known or unknown as they are.
+    /// Sets the traits of images; the first matching entry wins. Traits do not turn an unknown image into a known one.
     #[doc(hidden)]
     pub fn set_traits(&mut self, entries: Vec<(Image, Traits)>) {
         let (images, traits) = entries.into_iter().unzip();

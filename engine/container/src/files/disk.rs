@@ -16,7 +16,7 @@ const GROWING_FILE: &str = "written.dat";
 pub struct Disk {
     /// [bytes]
     pub size: u64,
-    /// What the system, images and other containers take. [bytes]
+    /// The space that the system, images and other containers use. [bytes]
     pub taken: u64,
     /// Names of the volumes that are on it, as the container's own files are.
     pub volumes: Vec<String>,
@@ -43,8 +43,8 @@ impl Files {
         self.volumes.get(volume).map_or(0, |tree| tree.used())
     }
 
-    /// Adds so many bytes to a file at the mount point of a volume, as far as they fit. Returns the size of the device
-    /// and what is used of it, or `None` if the volume is no writable folder of this container.
+    /// Appends up to `bytes` to a file at the mount point of a volume. Returns the size of the device and its used
+    /// space, or `None` if the volume is not a writable folder of this container.
     #[doc(hidden)]
     pub fn grow_volume(&mut self, volume: &str, bytes: u64) -> Option<(u64, u64)> {
         let folder = self.mounts.values().find(|it| *it.volume == *volume && !it.mount.read_only)?.root;

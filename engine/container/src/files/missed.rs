@@ -18,7 +18,7 @@ pub(crate) struct Missed {
     pub session: Option<Pid>,
     /// The latest ones. Reading takes `&Files`, hence the lock; a clone shares nothing.
     paths: Mutex<VecDeque<String>>,
-    /// The first thing that any process has missed, and that the driver of a device could have brought.
+    /// The first missing program or device file that a device's driver could have installed.
     pub of_driver: OnceLock<String>,
 }
 
@@ -43,7 +43,8 @@ impl Files {
         found
     }
 
-    /// Notes a missing program or device file. Until the first program has started, it is the host that looks.
+    /// Notes a missing program or device file. Lookups before the first program has started are the host's, and are
+    /// ignored.
     pub(crate) fn miss_driver_file(&self, name: &str) {
         if self.missed.session.is_some() {
             self.missed.of_driver.get_or_init(|| name.to_owned());

@@ -12,10 +12,10 @@ const MAX_WAITING: usize = 4_096;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Journal {
     covers_all: bool,
-    /// The sessions that it covers otherwise.
+    /// The sessions that the journal covers if `covers_all` is false.
     sessions: BTreeSet<Pid>,
     entries: Vec<(Origin, JournalEntry)>,
-    /// The waiting entries whose repetition says nothing new. These are all but the writes.
+    /// The waiting entries other than writes. A repetition of such an entry adds nothing, and is dropped.
     known: BTreeSet<(Origin, JournalEntry)>,
     /// The commands that have started a program or read anything.
     with_input: BTreeSet<Origin>,

@@ -155,7 +155,8 @@ impl Expansion {
         system.fill_variable(&of.name).map_or(values, Values::One)
     }
 
-    /// Whether it makes the new value of a variable. `PODS="$PODS $next"` begins with an unset variable on purpose.
+    /// Whether this expansion is part of a new value for the variable `name`. For example, `PODS="$PODS $next"` reads
+    /// an unset variable on purpose.
     fn is_value_of(&self, name: &str, state: &State) -> bool {
         if let Some(Assigning::Variable(assigned)) = &state.assigning {
             return **assigned == *name;

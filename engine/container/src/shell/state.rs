@@ -43,7 +43,7 @@ pub(super) struct State {
     pub calls: u32,
     pub line: u32,
     pub interactive: bool,
-    /// Whether it is a subshell of an interactive shell, and so runs a part of a typed command.
+    /// Whether this shell is a subshell of an interactive shell, and so runs a part of a typed command.
     pub is_below_prompt: bool,
     /// The assignment whose value is being expanded.
     pub assigning: Option<Assigning>,

@@ -24,7 +24,7 @@ struct PodList {
     pods: BTreeSet<Key>,
 }
 
-/// The numbers of a sync that need a look at each pod.
+/// The counts for a sync that require a pass over all pods.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Census {
     /// For each pod, whether it has neither terminated nor is being deleted.

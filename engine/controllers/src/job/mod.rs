@@ -59,9 +59,10 @@ pub struct Inputs {
     spec: JobSpec,
     /// Whether the caches show all creations and deletions of earlier syncs.
     satisfied: bool,
-    /// Its pods that are not settled, and those to adopt or release.
+    /// The Job's pods that still matter to a sync, and the pods to adopt or release.
     pods: Vec<(Arc<Object>, Claim)>,
-    /// Of the pods that it owns after that. The first run of the sync counts them for the later ones.
+    /// The counts of the pods that the Job owns after adoption. The first run of the sync computes them for its later
+    /// runs.
     census: OnceLock<Census>,
     record: Record,
 }

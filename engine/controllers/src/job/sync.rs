@@ -24,7 +24,7 @@ pub(super) struct Sync<'a> {
     pub(super) pods: Vec<&'a Pod>,
     /// Pods that have neither terminated nor are being deleted.
     pub(super) active: Vec<&'a Pod>,
-    /// The other pods.
+    /// The pods that have terminated or are being deleted.
     pub(super) ended: Vec<&'a Pod>,
     pub(super) ready: i32,
     pub(super) terminating: i32,

@@ -39,7 +39,7 @@ pub(super) struct Runtime {
     pub(super) expectations: Expectations,
     /// Delayed keys, and when they are enqueued. A key has only one entry, the earliest.
     waiting: Lookup<Key, Instant>,
-    /// The waits that an earlier entry has kept out of `waiting`.
+    /// The waits that are not in `waiting`, because their key already had an earlier entry there.
     postponed: Lookup<Key, delays::Postponed>,
     pub(super) rechecks: Rechecks,
     /// Versions of the controller's last writes, by key and kind.

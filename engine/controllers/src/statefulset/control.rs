@@ -156,7 +156,7 @@ fn record_failure(inputs: &Inputs, verb: &str, ordinal: i64, result: Step<()>, r
 fn repair(inputs: &Inputs, pod: &Pod, ordinal: i64, routine: &mut Routine<'_>) -> Step<()> {
     let has_identity = identity::matches(inputs, pod, ordinal);
     let has_volumes = identity::has_volumes(inputs, pod, ordinal);
-    // The claims of a pending pod have just been completed.
+    // Skip the check for a pending pod, because its claims have just been completed.
     let has_owners = pod.status.phase == objects::Phase::Pending || claims::match_policy(inputs, &pod.meta, ordinal);
     if has_identity && has_volumes && has_owners {
         return Ok(());
@@ -328,7 +328,8 @@ fn create(inputs: &Inputs, ordinals: &[i64], revisions: &Revisions, routine: &mu
     };
     let outcomes = routine.call_all(ordinals.len(), &mut call, &then)?;
 
-    // The claims of a refused pod get their owners too. Those of the others get them while their pods are pending.
+    // Set the owners of the claims of each refused pod here. The claims of a created pod get their owners while that
+    // pod is pending.
     for (ordinal, outcome) in ordinals.iter().zip(&outcomes) {
         if outcome.as_ref().is_err_and(|status| !status.is_already_exists()) {
             let set = &inputs.set.meta;

@@ -78,7 +78,7 @@ impl PodWorker {
             timeout: answers::limit(probe),
             has_waited: false,
         };
-        // Otherwise nothing answers, and the probe times out.
+        // A probe of any other host gets no answer, and times out.
         if reaches_control_plane(probe, ctx.setup) {
             ctx.out.after(Duration::ZERO, Event::Inside(Box::new(InsideEvent::Probe(question))));
         }

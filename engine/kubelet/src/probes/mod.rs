@@ -327,7 +327,8 @@ impl PodWorker {
         if kills {
             prober.hold();
         } else if which != ProbeKind::Startup || !ok {
-            // If a program fails a probe that it has passed before, its start is not the reason.
+            // If a probe that has passed fails later, the container's start is not the cause. So begin a new chain of
+            // causes.
             let cause = ctx.out.cause();
             if is_run && ok && (changed || which == ProbeKind::Liveness) {
                 ctx.out.because(Origin::Check.as_cause());

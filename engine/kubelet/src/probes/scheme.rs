@@ -26,7 +26,8 @@ impl PodWorker {
         Some(find_ports(server)?.contains(&port))
     }
 
-    /// `None` if no simulated server knows it. One that is assumed to work may lack its real configuration.
+    /// Whether a simulated server speaks TLS at a port; `None` if no such server knows the port. A server that is
+    /// assumed to work is ignored, because it may lack its real configuration.
     fn is_simulated_as_tls(&self, port: u16) -> Option<bool> {
         let runs = self.containers().map(|container| &container.program).filter(|run| !run.is_trusted);
         let open = runs.filter_map(|run| run.inside.as_deref()).filter(|inside| !inside.is_namesake);
@@ -38,7 +39,7 @@ impl PodWorker {
         match (is_tls, self.is_described_as_tls(n, port, ctx)) {
             (true, Some(false)) => Some(Reply::Failed(NetError::NotTls)),
             (true, None) if self.is_simulated_as_tls(port) == Some(false) => Some(Reply::Failed(NetError::NotTls)),
-            // A simulated server has its own answer for this.
+            // Answer here only for a described image. A simulated server refuses plain HTTP in its own words.
             (false, Some(true)) => {
                 let body = b"Client sent an HTTP request to an HTTPS server.\n".to_vec();
                 Some(Reply::Http(HttpReply { status: 400, body, ..HttpReply::default() }))

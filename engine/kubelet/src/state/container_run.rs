@@ -107,14 +107,14 @@ pub(crate) struct ContainerRun {
 /// The CPU time that a starting program still needs.
 #[derive(Clone, Debug)]
 pub(crate) struct StartWork {
-    /// As of `since`.
+    /// The CPU time that was still needed at `since`.
     pub(crate) left: Duration,
     pub(crate) since: Instant,
-    /// The CPU that it gets. [10^-9 CPU]
+    /// The CPU that the program gets. [10^-9 CPU]
     pub(crate) speed: u64,
-    /// The time from the end of this work until it listens.
+    /// The time from the end of this work until the program listens.
     pub(crate) then: Duration,
-    /// The record of its start.
+    /// The record of the program's start.
     pub(crate) cause: RecordId,
 }
 

@@ -37,7 +37,7 @@ pub(crate) struct Inside {
     pub(crate) stopped_at: Option<Instant>,
     /// The last line that process 1 has not finished.
     pub(crate) line: Vec<u8>,
-    /// When process 1 has printed last, which is the time of that line.
+    /// When process 1 last printed anything. This is the timestamp of `line`.
     pub(crate) printed_at: Instant,
     /// Whether its servers answer as the real ones do, if it is simulated.
     pub(crate) known: bool,
@@ -115,7 +115,7 @@ pub(crate) struct Shared {
 pub(crate) struct FilesInMemory {
     /// By the number of a running container.
     pub(crate) written: BTreeMap<usize, i64>,
-    /// By containers that have ended.
+    /// The bytes that containers which have ended left behind.
     pub(crate) orphaned: i64,
 }
 

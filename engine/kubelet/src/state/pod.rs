@@ -54,7 +54,7 @@ pub(crate) struct PodWorker {
     pub(crate) mounts_failed: u32,
     /// Number of objects for volumes that have been read.
     pub(crate) mounted: u32,
-    /// `None` before the attempt to mount them, and if no volume needs one.
+    /// `None` before the first attempt to mount the volumes, and if no volume needs a mount.
     pub(crate) mounting: Option<Box<Mounting>>,
     /// The number of its ResourceClaims whose devices are ready.
     pub(crate) prepared_claims: u16,

@@ -57,7 +57,7 @@ pub(crate) struct Health {
     /// Those of probes that fail behind the requests in its queue.
     pub(crate) queued: [Option<Outcome>; 3],
     pub(crate) unready: bool,
-    /// Whether a volume is full without which its program is unready.
+    /// Whether the program is unready because one of its volumes is full.
     pub(crate) lacks_space: bool,
     /// For each kind of probe: whether it is sent to the component of the control plane that the container runs.
     pub(crate) is_doubted: [bool; 3],

@@ -82,7 +82,7 @@ pub(crate) struct Reporting {
     pub(crate) has_begun: bool,
     /// The status of the report in progress.
     pub(crate) under_way: Option<Box<CachedStatus>>,
-    /// The cause of a change of the status meanwhile.
+    /// Set if the status has changed during the report in progress: the cause of that change.
     pub(crate) again: Option<RecordId>,
     /// Whether the last status is stored.
     pub(crate) final_stored: bool,

@@ -38,7 +38,7 @@ pub(crate) struct ActiveSync {
     /// What the sync waits for; `None` between two actions.
     pub(crate) step: Option<Step>,
     pub(crate) actions: VecDeque<Action>,
-    /// Whether it has started, stopped or resized a container or the sandbox, which the next relist finds.
+    /// Whether the sync has started, stopped or resized a container or the sandbox. The next relist finds that change.
     pub(crate) has_changed_runtime: bool,
     pub(crate) error: Option<SyncError>,
     /// When a probe will find that a container in back-off does not run, which requests a sync.

@@ -5,7 +5,7 @@ use protocol::kubelet::storage::{Growth, OwnerChange};
 
 #[derive(Clone, Debug)]
 pub(crate) enum Mounting {
-    /// The server of a volume has not answered since then.
+    /// The server of a volume has not answered from the instant `since` on.
     Hangs {
         since: Instant,
     },

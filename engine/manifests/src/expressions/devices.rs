@@ -62,7 +62,8 @@ fn evaluate(expression: &str, driver: &str, device: &api::Device) -> Result<bool
         match result {
             Ok(Cel::Bool(is_match)) => return Ok(is_match),
             Ok(_) => return Err(Failure::Error("CEL result could not be converted to bool".to_owned())),
-            // An unknown domain reads as an empty map. If the key was no domain, the same error comes again.
+            // An unknown domain reads as an empty map, so add it and try again. If the key was not a domain, the same
+            // error comes again.
             Err(ExecutionError::NoSuchKey(key))
                 if !attributes.contains_key(&**key) || !capacity.contains_key(&**key) =>
             {

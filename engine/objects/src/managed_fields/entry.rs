@@ -96,7 +96,8 @@ impl Managers {
     #[doc(hidden)]
     #[must_use]
     pub fn replaced_by(&self, entries: Vec<Entry>, object: &Value, of: Type<'_>) -> Managers {
-        // Clients see a component's status as a list of fields, so an entry that is sent back must stay what it was.
+        // A component's status is stored compactly, but shown as a list of fields. If a client sends such an entry back
+        // unchanged, keep the stored form.
         let shown: Vec<Entry> = self.0.iter().map(|manager| manager.to_entry(object, of)).collect();
         let mut managers = Vec::new();
         for entry in entries {
@@ -110,7 +111,7 @@ impl Managers {
     }
 
     fn read_entry(&self, entry: Entry) -> Manager {
-        // Only a text that no manager has yet stays in memory for good.
+        // Reuse the texts of the existing managers, because a new text is never freed.
         let share = |text: &str| {
             let known = self.0.iter().flat_map(|manager| [manager.writer.api_version, manager.writer.subresource]);
             known.chain([""]).find(|known| *known == text).unwrap_or_else(|| kept(text))

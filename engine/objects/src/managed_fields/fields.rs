@@ -127,7 +127,7 @@ impl Fields {
             let step = match step.split_once(':')? {
                 ("f", _) => step.clone(),
                 (prefix @ ("k" | "v" | "i"), json) => format!("{prefix}:{}", serde_json::from_str::<Value>(json).ok()?),
-                // Upstream leaves these to future versions.
+                // Ignore unknown prefixes, which upstream reserves for future versions.
                 _ => continue,
             };
             let mut below = Fields::parse(below)?;

@@ -106,7 +106,7 @@ fn pruned(value: &mut Value, last: &Fields, kept: &Fields, field: &Field<'_>) {
             let Some(step) = field.step(item) else { return true };
             let Some(last) = last.below(&step) else { return true };
             let kept = kept.below(&step).unwrap_or(&none);
-            // A manager of some of its fields does not keep an element.
+            // Remove the element even if another manager still owns some of its fields.
             if last.is_member() && !kept.is_member() {
                 return false;
             }

@@ -225,7 +225,8 @@ impl Managers {
         self.0.iter().map(|manager| manager.to_entry(object, of).to_json()).collect()
     }
 
-    /// The managers as a write reads them: of two entries of one client, which a `scale` can leave, the later counts.
+    /// The managers as a write reads them. A `scale` can leave two entries for one client, and then the later entry
+    /// counts.
     #[doc(hidden)]
     #[must_use]
     pub fn decoded(&self) -> Managers {

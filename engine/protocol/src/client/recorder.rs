@@ -185,7 +185,8 @@ impl Recorder {
         Some(SeriesMark { sweep: self.series.sweep, place: self.series.events.get_index_of(&key)? })
     }
 
-    /// Counts one more event of a series, without a trace record. False if the event needs more: the caller records it.
+    /// Counts one more event of a series, without a trace record. Returns false if counting is not enough, and the
+    /// caller has to record the event.
     #[doc(hidden)]
     pub fn continue_series(&mut self, mark: SeriesMark, now: Instant) -> bool {
         let is_valid = mark.sweep == self.series.sweep && now.since(mark.sweep) < SERIES_QUIET;

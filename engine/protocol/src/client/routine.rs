@@ -109,7 +109,8 @@ pub struct ReplyHandler(Arc<HandleReply>);
 
 type HandleReply = dyn Fn(usize, &Outcome, &mut Asked) + Send + Sync;
 
-// A handler only reads what it has captured. Without these, the types that hold one would lose the two traits.
+// A handler only reads what it has captured, so it is unwind safe. Without these two lines, the types that hold a
+// handler would not be.
 impl UnwindSafe for ReplyHandler {}
 impl RefUnwindSafe for ReplyHandler {}
 

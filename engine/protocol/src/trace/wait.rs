@@ -7,7 +7,7 @@ use kernel::Duration;
 #[non_exhaustive]
 pub struct Wait {
     pub awaited: Awaited,
-    /// Zero if the wait is over and has lasted since its cause.
+    /// Zero if the record is written at the end of the wait. The wait then began with its cause.
     pub length: Duration,
 }
 

@@ -26,7 +26,7 @@ const KEPT: usize = 32;
 #[derive(Clone, Debug)]
 pub struct Results {
     spec: Arc<PodSpec>,
-    /// If it is empty, nothing is kept about devices.
+    /// What the pods ask of devices. If this is empty, no results for devices are kept.
     pub(crate) need: Need,
     profile: (Vec<Plugin>, FitArgs, Balanced),
     /// By node index.
@@ -37,12 +37,12 @@ pub struct Results {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NodeResults {
     generation: u64,
-    /// Whether it has passed the filters that are [local](super::super::plugins::Filter::is_local), and that for
-    /// the need of devices.
+    /// Whether the node has passed the [local](super::super::plugins::Filter::is_local) filters, and the filter for
+    /// devices.
     pub passed: bool,
-    /// The first of these filters that has rejected it.
+    /// The first of these filters that has rejected the node.
     pub(crate) rejection: Option<Rejection>,
-    /// Of the search for devices alone, for pods that have further filters.
+    /// The result of the search for devices alone, for pods that have further filters.
     pub(crate) devices: Option<Result<(), Reason>>,
     /// Of TaintToleration, NodeResourcesFit and NodeResourcesBalancedAllocation.
     pub scores: [Option<u8>; 3],

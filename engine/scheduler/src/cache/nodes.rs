@@ -21,7 +21,7 @@ pub struct Nodes {
     slots: Vec<NodeInfo>,
     /// Number of changes of each slot. Apart from the slots, so that unchanged ones need not be read.
     generations: Vec<u64>,
-    /// Their sum.
+    /// The sum of `generations`.
     changes: u64,
     free: Vec<u32>,
     by_name: Lookup<Name, u32>,

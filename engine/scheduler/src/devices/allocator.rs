@@ -24,7 +24,7 @@ const MAX_STEPS: u32 = 1_000_000;
 #[derive(Debug, PartialEq)]
 pub(crate) enum Failure {
     NoDevices,
-    /// The same, while a pool of the node is invalid.
+    /// No devices were found, and a pool of the node is invalid.
     InvalidPool,
     TimedOut,
     /// An error that ends the whole scheduling cycle, in upstream's words.
@@ -44,9 +44,9 @@ pub(super) struct Offer<'a> {
 pub(super) struct Alternative<'a> {
     pub wish: Wish<'a>,
     pub class: &'a Class,
-    /// The place of its claim.
+    /// The index of the request's claim.
     pub claim: usize,
-    /// The offers that it needs, if it asks for all devices.
+    /// If the request asks for all devices: the indices of the offers that it needs.
     pub all: Option<Vec<usize>>,
 }
 
@@ -54,7 +54,7 @@ pub(super) struct Alternative<'a> {
 pub(super) struct Pick<'a> {
     pub alternative: usize,
     pub offer: usize,
-    /// What it takes of a shared device.
+    /// What the request takes of a shared device.
     pub consumed: BTreeMap<&'a str, Quantity>,
 }
 
@@ -72,7 +72,7 @@ pub(super) struct Problem<'a> {
     pub pools: Vec<Pool<'a>>,
     pub offers: Vec<Offer<'a>>,
     pub alternatives: Vec<Alternative<'a>>,
-    /// The places of the alternatives of each request, for all claims in a row.
+    /// For each request of all claims, in order: the range of its entries in `alternatives`.
     pub requests: Vec<std::ops::Range<usize>>,
     /// What the devices in use leave of the counters of each pool.
     counters: Vec<BTreeMap<CounterId, Quantity>>,
@@ -168,7 +168,7 @@ impl<'a> Problem<'a> {
         }
         let mut all = Vec::new();
         for (number, offer) in self.offers.iter().enumerate() {
-            // The number of assumed devices means nothing.
+            // The number of assumed devices is made up, so one of them is enough for a request for all devices.
             let is_needless = offer.device.assumed_class.is_some() && !all.is_empty();
             if !is_needless
                 && self.selects(alternative, offer)?
@@ -202,7 +202,8 @@ impl<'a> Problem<'a> {
         }))
     }
 
-    /// Whether no other request has the device for itself. Admin access only needs that within its own claim.
+    /// Whether no other request has the device exclusively. With admin access, only the requests of the same claim
+    /// count.
     pub fn is_free(&self, alternative: &Alternative<'_>, offer: usize, picks: &[Pick<'_>]) -> bool {
         let Offer { device, used, .. } = self.offers[offer];
         let mut takers = picks.iter().filter(|pick| pick.offer == offer && !device.is_shareable());
@@ -294,7 +295,8 @@ impl<'a> Search<'_, 'a> {
         Ok(worst)
     }
 
-    /// The same for an alternative that has `found` devices, and may take further ones from the offer `start` on.
+    /// Like `serve_request`, for an alternative that already has `found` devices. It may take further devices from the
+    /// offer `start` on.
     fn serve_alternative(
         &mut self,
         request: usize,
@@ -314,7 +316,7 @@ impl<'a> Search<'_, 'a> {
         if found >= alternative.count() {
             let next = problem.requests.get(request + 1).and_then(|next| problem.alternatives.get(next.start));
             return Ok(match self.serve_request(request + 1)? {
-                // Other devices for this claim would not make a later claim smaller.
+                // If a later claim has too many devices, choosing other devices for this claim would not help.
                 Outcome::TooMany if next.is_some_and(|next| next.claim != alternative.claim) => Outcome::NotFound,
                 outcome => outcome,
             });

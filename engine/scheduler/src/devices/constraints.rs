@@ -15,7 +15,8 @@ pub(super) struct Constraint<'a> {
     pub is_distinct: bool,
     /// Empty for all requests.
     requests: &'a [String],
-    /// The values so far, each after its request. As upstream, `distinctAttribute` keeps only the last of a request.
+    /// The values so far, each with the name of its request. As upstream, `distinctAttribute` keeps only the last value
+    /// of a request.
     seen: Vec<(&'a str, &'a api::DeviceAttribute)>,
 }
 

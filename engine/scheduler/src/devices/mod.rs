@@ -52,7 +52,8 @@ pub struct Devices {
     /// Allocations that the cached claims do not have yet, by the claim.
     pending: BTreeMap<Uid, Pending>,
     used: BTreeMap<DeviceId, Use>,
-    /// The nodes on which a search may end otherwise than when this was last emptied. An empty name stands for all.
+    /// The nodes on which a search may give another result than when this set was last emptied. An empty name stands
+    /// for all nodes.
     pub(crate) changed_nodes: BTreeSet<Name>,
 }
 
@@ -70,7 +71,7 @@ struct Pending {
     written: Option<u64>,
 }
 
-/// What claims have of one device. Admin access takes nothing.
+/// How claims use one device. Admin access does not count.
 #[derive(Clone, Debug, Default)]
 struct Use {
     owners: i64,
@@ -147,7 +148,7 @@ impl Devices {
         let mut part =
             Devices { classes: self.classes.clone(), slices: self.slices.select_shared(), ..Devices::default() };
         for pod in pods {
-            // A pod whose claims are not ready fits nowhere, with or without them.
+            // A pod whose claims are not ready fits nowhere, so its claims need not be copied.
             let Ok(claims) = self.list_claims(pod) else { continue };
             for claim in claims {
                 part.set_claim(&claim.meta.key(), Some(claim));

@@ -19,7 +19,8 @@ pub(crate) struct Need {
 }
 
 impl Need {
-    /// `None` if more than the requests decide: a claim is not ready, has its devices, or is about to get them.
+    /// `None` if the result depends on more than the requests: a claim is not ready, has its devices, or is about to
+    /// get them.
     pub fn of(pod: &PodInfo, devices: &Devices) -> Option<Need> {
         let mut need = Need::default();
         if !devices.are_needed_by(pod) {

@@ -21,7 +21,7 @@ pub(crate) fn describe_obstacle(place: Place<'_>, claims: &[&DeviceClaim], devic
     Some(text)
 }
 
-/// A generated claim is called as in its pod.
+/// Names a claim for a message. A generated claim gets the name that its pod uses for it.
 fn name_claim(claim: &DeviceClaim) -> String {
     match claim.meta.annotation(POD_CLAIM).unwrap_or(&claim.meta.name) {
         "" => "the extended resources".to_owned(),
@@ -111,7 +111,8 @@ fn describe_capacity(alternative: &Alternative<'_>) -> String {
     format!("the need for free capacity ({}) leaves", asked.join(", "))
 }
 
-/// Each request has enough devices by itself. Looks for the constraint without which they all would.
+/// For the case that each request alone has enough devices: finds the constraint without which all requests could be
+/// served together.
 fn find_conflict(problem: &Problem<'_>) -> String {
     let all = Vec::from_iter(problem.claims.iter().map(|claim| Constraint::list(claim)));
     let can_allocate = |constraints| problem.search(constraints).is_ok_and(|picks| picks.is_some());

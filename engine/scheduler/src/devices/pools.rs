@@ -31,7 +31,7 @@ pub(crate) struct Place<'a> {
 #[derive(Debug)]
 pub(super) struct Slice {
     name: Name,
-    /// Without its devices.
+    /// The slice's spec, without the devices.
     pub spec: api::ResourceSliceSpec,
     pub devices: Vec<Device>,
 }
@@ -42,7 +42,7 @@ pub(super) struct Device {
     pub api: api::Device,
     pub answers: Answers,
     pub counters: Vec<(CounterId, Quantity)>,
-    /// The class of whose unknown devices this stands for one.
+    /// Set if the device is made up: the class whose unknown devices it stands for.
     pub assumed_class: Option<Name>,
 }
 
@@ -165,7 +165,7 @@ impl Slices {
         self.by_pool.get(pool).into_iter().flatten().map(|name| self.by_name[name].node())
     }
 
-    /// Those that belong to no single node.
+    /// A copy with only the slices that several nodes may reach.
     pub fn select_shared(&self) -> Slices {
         let mut shared = Slices::default();
         for name in self.by_node.get("").into_iter().flatten() {

@@ -49,7 +49,7 @@ pub(super) fn write_allocation(
     api::AllocationResult { allocation_timestamp: None, devices: Some(devices), node_selector }
 }
 
-/// Upstream draws it at random.
+/// Upstream draws the ID at random. Here it is a hash, so that runs repeat.
 fn make_share_id(claim: &DeviceClaim, number: usize) -> String {
     let half = |part: u64| {
         u128::from(hash_words(&[claim.meta.uid.0 as u64, claim.meta.resource_version, number as u64, part]))
@@ -57,7 +57,7 @@ fn make_share_id(claim: &DeviceClaim, number: usize) -> String {
     Uid::random(half(0) << 64 | half(1)).to_string()
 }
 
-/// That of each class once, then that of the claim.
+/// The configuration of each class, once, followed by the configuration of the claim.
 fn list_configuration(claim: &DeviceClaim, chosen: &[&Alternative<'_>]) -> Vec<api::DeviceAllocationConfiguration> {
     let mut all = Vec::new();
     for (place, alternative) in chosen.iter().enumerate() {
@@ -76,7 +76,7 @@ fn list_configuration(claim: &DeviceClaim, chosen: &[&Alternative<'_>]) -> Vec<a
         let names = config.requests.as_deref().unwrap_or(&[]);
         let is_named =
             |it: &&&Alternative<'_>| names.iter().any(|name| name == it.wish.request || *name == it.wish.name);
-        // Upstream repeats it for each request that it names.
+        // Upstream repeats a configuration for each request that the configuration names.
         let times = if names.is_empty() { 1 } else { chosen.iter().filter(is_named).count() };
         let entry = api::DeviceAllocationConfiguration {
             source: "FromClaim".to_owned(),

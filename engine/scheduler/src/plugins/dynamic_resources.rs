@@ -27,14 +27,14 @@ const MAX_ALTERNATIVES: i64 = 8;
 pub struct DynamicResources {
     devices: Arc<Devices>,
     pod: Box<PodInfo>,
-    /// Those that exist.
+    /// The pod's claims that already exist.
     claims: Vec<DeviceClaim>,
 }
 
 /// What one claim of a pod needs before the pod is bound.
 #[derive(Clone, Debug)]
 pub(crate) struct ClaimPlan {
-    /// Without a name if the scheduler has to create it.
+    /// The claim has no name if the scheduler still has to create it.
     pub claim: DeviceClaim,
     /// `None` if the claim has its devices already.
     pub allocation: Option<AllocationResult>,
@@ -119,7 +119,7 @@ impl DynamicResources {
         self.filter_once(candidate, &mut None)
     }
 
-    /// Searches only if the result is not `known`, and leaves it there.
+    /// Searches for devices only if `known` has no result yet, and stores the result in `known`.
     pub(crate) fn filter_once(
         &self,
         candidate: Candidate<'_>,

@@ -36,7 +36,7 @@ impl Assumptions {
 impl World {
     /// Notes an assumption, unless it is known for its subject, or concerns a program that comes with the cluster.
     pub fn report_assumption(&mut self, mut report: AssumptionReport) {
-        // A program cannot know the label of its node.
+        // A program cannot see its node's labels, so check here whether the node has another architecture than x86.
         if report.shortcut == AssumptionKind::Architecture {
             let node = self.object(Kind::Node, &Key::new("", &report.subject));
             match node.as_ref().and_then(|node| node.as_node()).map(Node::architecture) {

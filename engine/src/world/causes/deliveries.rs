@@ -35,14 +35,14 @@ pub(super) struct Deliveries {
     writes: VecDeque<Write>,
     /// The replies that have opened watches whose first events have not arrived.
     opened: BTreeMap<RecordId, Kind>,
-    /// The revision up to which a watcher, or its predecessor, knows a kind.
+    /// The revision up to which a watcher, or an earlier process of that watcher, knows a kind.
     known: BTreeMap<(Process, Kind), u64>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Write {
     revision: u64,
-    /// etcd's record, until an API server has reported the write.
+    /// etcd's record of the write. It is replaced once an API server has reported the write.
     record: RecordId,
     is_reported: bool,
 }
@@ -105,7 +105,8 @@ impl World {
         let member = &self.etcd[usize::from(number)];
         let entries = (first_index..=member.applied_index()).filter_map(|index| member.raft().log().get(index));
         let causes = entries.filter_map(|entry| Some(entry.data.as_ref()?.cause));
-        // If an entry has changed nothing, it is not known which one.
+        // Match entries to revisions only if each entry has made one. Otherwise it is not known which entry has changed
+        // nothing.
         if first_revision + causes.clone().count() as u64 == member.store().revision() + 1 {
             for (revision, cause) in (first_revision..).zip(causes) {
                 self.causes.deliveries.remember_write(revision, cause);

@@ -31,7 +31,7 @@ enum Belief {
     Leaderless {
         since: RecordId,
     },
-    /// It has not had a leader since its start.
+    /// The member has not had a leader since its start.
     Started {
         since: RecordId,
     },
@@ -47,7 +47,7 @@ impl World {
     pub(super) fn find_lack_of_leader(&self, member: u8) -> Option<RecordId> {
         match self.belief_of(member) {
             Belief::Led { .. } => None,
-            // Without a later loss of the quorum, there would be a new leader by now.
+            // The later of the two counts: had the quorum not been lost since, there would be a new leader by now.
             Belief::Leaderless { since } => self.find_loss_of_quorum(member).max(Some(since)),
             Belief::Started { since } => self.find_loss_of_quorum(member).or(Some(since)),
         }
@@ -74,18 +74,20 @@ impl World {
             },
             _ => return Explanation::default(),
         };
-        // The member's own cause may be any request that it has handled within the same event.
+        // Fall back on the event's cause. The cause that the member names may be any request that it has handled within
+        // this event.
         Explanation { cause: found.cause.or(Some(self.cause)), ..found }
     }
 
-    /// Why a member gets nothing from the leader that it has had since a record, or, as leader, from its followers.
+    /// Why a member has lost the `leader` that it has had `since` a record. If the member was the leader itself: why
+    /// its followers do not answer.
     fn explain_loss_of_leader(&self, member: u8, leader: u8, since: RecordId) -> Explanation {
         // The leader's process may be running again already.
         let end = self.causes.ends.get(&Process::Etcd(leader)).copied().filter(|end| *end > since);
         let silence = self.find_obstacle_to(Endpoint::Etcd(member), Process::Etcd(leader));
         let obstacle = pick_oldest([end, silence, self.find_lack_of_leader(leader), self.find_loss_of_quorum(leader)]);
 
-        // An event with a cause is no timeout: the leader hands over on request.
+        // If the event has a cause, it is not a timeout: the leader has handed over on request.
         if keep_record(self.cause).is_some() {
             return Explanation::caused_by(obstacle);
         }

@@ -27,7 +27,8 @@ pub(super) struct Leases {
     failures: BTreeMap<Process, Failure>,
 }
 
-/// What a process has last met since it has written its Lease. The obstacle may be gone when a client gives up.
+/// The last obstacle that a process has met since it wrote its Lease. It is stored because the obstacle may be gone by
+/// the time that the client gives up.
 #[derive(Clone, Copy, Debug, Default)]
 struct Failure {
     obstacle: Option<RecordId>,

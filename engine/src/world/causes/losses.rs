@@ -27,7 +27,7 @@ use protocol::trace::{Awaited, Note, What};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProxyHistory {
-    /// The last back-off of its watch of EndpointSlices, until the watch is open again.
+    /// The last back-off of the proxy's watch of EndpointSlices, until the watch is open again.
     back_off: Option<RecordId>,
     /// The object that has changed last, and the one whose change is the cause of the last sync.
     changed: Option<Arc<Object>>,
@@ -64,7 +64,7 @@ impl World {
             return Explanation::default();
         };
         let obstacle = self.find_obstacle_of_proxy(lost.from);
-        // Rules always lag a little, so the first loss may have come without the delay too.
+        // A proxy's rules always lag a little, so the first loss may have happened even without this delay.
         let delay = self.faults.find_record(&Target::Watches(Endpoint::Proxy(lost.from)));
         if obstacle.or(delay).is_some() && self.has_followed_old_rules(&flow.spec, lost) {
             return match (obstacle, lost.address) {
@@ -130,7 +130,8 @@ impl World {
         slices
     }
 
-    /// `None` if the node's rules were written for this Service, and so have the right cause.
+    /// The cause of a loss for lack of endpoints. `None` if the node's last sync was for this Service, because the
+    /// rules then have the right cause already.
     fn find_loss_of_endpoints(&self, service: &Key, lost: &LostRequest) -> Option<RecordId> {
         let synced_for = self.causes.proxies.get(&lost.from).and_then(|history| history.synced_for.as_ref());
         if lost.follows_rules && synced_for.is_some_and(|object| belongs_to(object, service)) {

@@ -69,7 +69,8 @@ impl Explanation {
         Explanation { cause, behind: None }
     }
 
-    /// Nothing records whether a slowdown was enough for a timeout, so a slowdown is never the cause.
+    /// Explains a timeout. No record shows whether a slowdown was enough to cause it, so a slowdown is only a second
+    /// cause.
     fn of_timeout(obstacle: Option<RecordId>, slowdown: Option<RecordId>) -> Self {
         if obstacle.is_some() { Self::caused_by(obstacle) } else { Self::held_up_by(slowdown) }
     }
@@ -110,7 +111,8 @@ impl World {
         result
     }
 
-    /// The same for a caller that cannot lend the world to a closure. The caller puts the returned cause back.
+    /// Like `because`, for a caller that cannot lend the world to a closure. The caller must restore the returned
+    /// cause.
     #[doc(hidden)]
     pub fn replace_cause(&mut self, cause: RecordId) -> RecordId {
         std::mem::replace(&mut self.cause, cause)
@@ -122,7 +124,7 @@ impl World {
         self.trace.record(self.now, self.cause, Note::new(Agent::Script, What::Input { text: text.into() }))
     }
 
-    /// A client outside the cluster need not name a cause.
+    /// Returns `cause`, or the present cause if a client outside the cluster has named none.
     pub(super) fn or_present(&self, cause: RecordId) -> RecordId {
         if cause == RecordId::default() { self.cause } else { cause }
     }
@@ -261,7 +263,7 @@ impl World {
         if let Some(leading) = self.causes.leases.leaderships.get(&by).filter(|leading| queued < **leading) {
             return Some(*leading);
         }
-        // The nodes of a zone share one wait, and each has its own cause.
+        // The nodes of a zone share one wait for their taints, but each node has its own cause.
         if self.causes.releases_node {
             return Some(self.cause);
         }

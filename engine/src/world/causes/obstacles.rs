@@ -1,4 +1,4 @@
-//! What stands between two processes now.
+//! What blocks the messages between two processes now.
 //!
 //! An obstacle stops all messages. Of several obstacles on one path the oldest counts, because the later ones have
 //! changed nothing. Of several paths the one that was blocked last counts.

@@ -32,7 +32,7 @@ pub(super) fn list_statuses(pod: Manifest<'_>) -> impl Iterator<Item = Field<'_>
     pod.get("status.initContainerStatuses").items().chain(pod.get("status.containerStatuses").items())
 }
 
-/// It is unset if the container has never ended.
+/// The container's last exit. The result is unset if the container has never ended.
 pub(super) fn find_last_exit(status: Field<'_>) -> Field<'_> {
     let current = status.get("state.terminated");
     if current.is_set() { current } else { status.get("lastState.terminated") }
@@ -195,7 +195,8 @@ impl Container<'_> {
     /// The probe or hook for which the kubelet has ended the container. The status shows only the exit.
     fn find_killer(&self, exit: Field<'_>) -> Option<String> {
         let began = self.walk.read_time(exit.get("startedAt")).unwrap_or(i64::MIN);
-        // The API server has only the first few of many equal Events. An exit after a signal goes well with an old one.
+        // The API server gets only the first few of many equal Events. So after an exit by a signal, an older Event
+        // counts too.
         let follows_signal = matches!(exit.get("exitCode").integer(), Some(0 | 137 | 143));
         let killed = format!("Container {} failed ", self.name());
         for event in self.walk.list_events(self.pod).iter().rev() {
@@ -249,7 +250,8 @@ impl Container<'_> {
         let events = self.walk.list_events(self.pod);
         let failure = events.iter().rfind(|event| event.reason == "Unhealthy" && event.message.starts_with(&start));
         let Some(failure) = failure else { return format!("has not passed its {settings}") };
-        // The Event of a command has all its output, which may be a Secret. And no Event names its container.
+        // Never quote the Event of an `exec` probe: it has the whole output, which may be a Secret. Quote other Events
+        // only if no other container may be meant, because an Event does not name its container.
         let result = if self.find_probe(probe).get("exec").is_set() {
             self.find_last_line(Printer::Command).map(|line| format!("“{line}”"))
         } else if self.count_rivals(&key) == 0 {

@@ -45,7 +45,7 @@ impl Moment<'_> {
         Walk::new(self, &Cell::new(0)).follow_name(object)
     }
 
-    /// For a pod or a workload that is as it should be: what its program's last request has run into.
+    /// For a healthy pod or workload: why the last request of its program has failed.
     pub fn diagnose_requests(&self, object: ObjectId<'_>) -> Option<Link> {
         Walk::new(self, &Cell::new(0)).follow_requests(Manifest(&self.source.find(object)?))
     }
@@ -247,7 +247,8 @@ fn test_other(walk: &Walk<'_>, object: Manifest<'_>) -> Option<Link> {
     let mut next = Vec::new();
     for need in object.list_needs().iter().filter(|need| !need.is_optional) {
         if need.target.kind == "IngressClass" {
-            // A class comes with its controller, which is not simulated. So a cluster without any class says nothing.
+            // An IngressClass is installed with its controller, which is not simulated. So report a missing class only
+            // if the cluster has other classes.
             let classes = walk.list("IngressClass", "");
             if !classes.is_empty() && classes.iter().all(|class| Manifest(class).name() != need.target.name) {
                 next.push(walk.state_absence(need.target, object, "spec.ingressClassName"));

@@ -16,7 +16,7 @@ pub(super) fn find_refusal(walk: &Walk<'_>, maker: Manifest<'_>) -> Option<Link>
     let mut attempts = walk.list_events(maker);
     attempts.retain(|event| matches!(event.reason.as_str(), "FailedCreate" | "SuccessfulCreate"));
     let message = match maker.kind() {
-        // Its ReplicaSet says the same.
+        // The Deployment's ReplicaSet reports the same refusal.
         "Deployment" => return None,
         // The condition keeps the message of the first failure.
         "ReplicaSet" | "ReplicationController" if holds(maker, "ReplicaFailure") => {

@@ -45,7 +45,7 @@ pub(super) fn explain_pending(walk: &Walk<'_>, pod: Manifest<'_>) -> Link {
     let fields = String::from_iter(refusal.fields.iter().map(|field| format!("; {field}")));
     let text = format!("is Unschedulable: {}{fields}", quote(verdict));
     let link = Link::new(pod.id(), Problem::Unschedulable(message.to_owned()), "Unschedulable", text);
-    // For a host port, the pod that holds the port says it all.
+    // If another pod holds the host port, that pod is the whole explanation.
     let has_own_cause = !fields.is_empty() && !refusal.next.iter().any(|next| next.problem == Problem::Holds);
     Link { has_own_cause, ..link }.with_next(refusal.next)
 }

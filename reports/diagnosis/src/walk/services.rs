@@ -44,7 +44,7 @@ pub(super) fn test_service(walk: &Walk<'_>, service: Manifest<'_>) -> Option<Lin
         }
         link = Some(unready.with_next(walk.follow_pods(&pods, Relation::Selects)));
     }
-    // A client that is further up in the chain has a failure of its own, which its link names.
+    // If a client has led the chain here, the client's link already names the failed request.
     if !walk.is_at_start() {
         return link;
     }

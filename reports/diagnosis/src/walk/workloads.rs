@@ -103,7 +103,8 @@ pub(super) fn test_workload(walk: &Walk<'_>, workload: Manifest<'_>) -> Option<L
     if !are_pods_recorded(walk, workload) && next.is_empty() {
         link.text += "; the run has not kept the versions of its pods";
     }
-    // The refusal is about the workload itself, unless a ReplicaSet stands between the two.
+    // Merge a refusal that is about the workload itself into its link. For a Deployment, the refusal is about the
+    // ReplicaSet, and keeps its own link.
     if let Some(place) = next.iter().position(|next| next.object == link.object) {
         let refusal = next.remove(place);
         link.text += &format!(", and {}", refusal.text);

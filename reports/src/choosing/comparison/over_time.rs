@@ -31,7 +31,8 @@ impl Row {
         Row { title, texts: values.iter().map(write).collect(), values }
     }
 
-    /// Otherwise a cluster in which a job never starts could show the shortest waits.
+    /// Puts `≥` before the waits of a variant with jobs that have not started. Otherwise a cluster in which a job never
+    /// starts could seem to have the shortest waits.
     fn mark_lower_bounds(mut self, all: &[Waits]) -> Self {
         for (text, waits) in self.texts.iter_mut().zip(all) {
             if !waits.have_all_started() {

@@ -103,7 +103,7 @@ fn find_resource_curve<'a>(run: &'a Allocation, name: &str) -> Option<&'a Curve>
     run.resources.iter().find(|resource| resource.name == name)?.curve.as_ref()
 }
 
-/// Each mean stands in the middle of its period.
+/// Each mean is drawn in the middle of its period.
 fn trace_curve(curve: Option<&Curve>, end: u64, factor: u64) -> Vec<(f64, u64)> {
     let Some(curve) = curve else { return Vec::new() };
     let locate = |place: usize| ((place as f64 + 0.5) * curve.period as f64 / end as f64).min(1.0);
@@ -123,7 +123,7 @@ fn list_times(end: u64) -> Vec<(f64, String)> {
     (0..=end / step).map(|count| (count as f64 * step as f64 / end as f64, write(count * step))).collect()
 }
 
-/// The share of the jobs that have started within a time. Waits below a second lie on the left edge.
+/// The share of the jobs that have started within a time. Waits below a second are drawn on the left edge.
 fn plot_waits(title: String, all: &[Waits], top: u64) -> Plot {
     let scale = Amounts::between(SECOND, top);
 
@@ -160,7 +160,7 @@ fn write_label(
     scene.text(Text { content: font::one_line(content), x, baseline, anchor, size, weight: Weight::Regular, color });
 }
 
-/// Returns its lower edge.
+/// Returns the legend's lower edge.
 fn draw_legend(scene: &mut Scene, variants: &[Variant], theme: &Theme, room: Area) -> f64 {
     let size = theme.font_size;
     let mut x = room.left;

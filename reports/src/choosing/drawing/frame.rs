@@ -53,7 +53,7 @@ impl Frame {
         let first = if given.0 { asked.0 } else { find_start(facts, asked).clamp(asked.0, asked.1 - 1) };
         let (start, end) = add_margins(facts, (first, asked.1), asked.1);
         let shown = (start.max(asked.0), if given.1 { asked.1 } else { end });
-        // A mark names a step, and the first comment names the whole run.
+        // Prefer the script's own title for a whole run, because a mark names only one step.
         let has_title = given == (false, false) && facts.account.details.has_own_title;
         let mark = if has_title { None } else { find_only_mark(facts, given.0.then_some(first), asked.1) };
         Frame { own: (first, shown.1), mark, ..Frame::exactly(shown) }
@@ -77,14 +77,14 @@ impl Frame {
     }
 }
 
-/// The mark below which a time range lies, if no other begins in it.
+/// The mark that a time range follows, if no other mark begins within the range.
 fn find_only_mark(facts: &Facts, from: Option<u64>, to: u64) -> Option<usize> {
     let is_above = |mark: &Mark| from.is_some_and(|from| mark.at <= from);
     let first = facts.marks.partition_point(is_above).saturating_sub(1);
     (facts.marks.partition_point(|mark| mark.at < to || is_above(mark)) == first + 1).then_some(first)
 }
 
-/// What comes before the first mark, fault or lost request is the set-up. Without marks, an edit ends it too.
+/// Where the set-up ends: at the first mark, fault or lost request. Without marks, an edit ends the set-up too.
 fn find_start(facts: &Facts, asked: Period) -> u64 {
     // A mark after which nothing happens says that the script is over.
     let is_followed = |at: &u64| facts.is_eventful((*at, asked.1)) || rows::has_measurements(facts, (*at, asked.1));
@@ -109,7 +109,7 @@ fn find_last_change(facts: &Facts, period: Period) -> Option<u64> {
     if rows::has_changed_quantities(facts, period) {
         return Some(period.1);
     }
-    // That no request is lost shows only in all of the time.
+    // If no request is lost, show all requests: a shorter time would not prove that.
     let last_loss = |stream| losses::periods(stream, period).last().map(|loss| loss.end);
     let streams = facts.streams();
     let lost = streams.iter().copied().filter_map(last_loss).max();

@@ -64,11 +64,11 @@ pub struct Look {
     /// Whether the axis counts from the start of the script, as a clock beside it does, and not from the first mark.
     #[doc(hidden)]
     pub has_script_time: bool,
-    /// Whether it is the chart that a run writes beside its transcript. Only that has a generated subtitle and bracket
-    /// without being asked, and says where its zero is in the transcript.
+    /// Whether this is the chart that a run writes beside its transcript. Only that chart gets a generated subtitle and
+    /// bracket by default, and says where its zero is in the transcript.
     #[doc(hidden)]
     pub is_beside_transcript: bool,
-    /// The title if there is no `title`. Unlike that, it keeps the subtitle.
+    /// The title to use if `title` is not set. Unlike `title`, it does not remove the subtitle.
     heading: Option<String>,
 }
 

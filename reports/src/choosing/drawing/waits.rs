@@ -72,7 +72,8 @@ fn list_exits(facts: &Facts, at: u64) -> Vec<Outage> {
     exits
 }
 
-/// Very large runs, runs without a full trace and old runs lack the versions of pods. Their accounts have one link.
+/// Builds a single link from the account. This is for runs that lack the versions of pods: very large runs, old runs,
+/// and runs without a full trace.
 fn read_account(facts: &Facts, object: ObjectId<'_>, at: u64) -> Option<Link> {
     let workload = facts.account.workloads.iter().find(|workload| workload.subject.to_name().as_id() == object)?;
     let pods = workload.pods.at(at)?;

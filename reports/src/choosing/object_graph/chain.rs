@@ -41,7 +41,8 @@ pub fn draw_chain(chain: &Link, theme: &Theme) -> Scene {
         }
 
         let scene = graph::draw(&graph, None, &frame, &theme);
-        // A failed request only joins two objects. Of the objects, those near the cause say the most.
+        // If the diagram is too tall, drop failed requests first, since they only join two objects. Then drop the
+        // objects that are furthest from the cause.
         if scene.height <= frame.height || !(skip_requests(&mut shown) || skip_next(&mut shown, |_| true)) {
             return scene;
         }

@@ -156,7 +156,7 @@ pub struct Known {
     pub panels: Vec<Panel>,
     /// The steps of the kinds cascade and waterfall.
     pub story: Option<Story>,
-    /// Where it knows a number, that is drawn instead of the one in `losses`.
+    /// If the account has a number of lost requests, that number is drawn instead of the number in `losses`.
     #[doc(hidden)]
     pub account: Account,
 }

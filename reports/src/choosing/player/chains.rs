@@ -11,7 +11,7 @@ use crate::painting::canvas::{Area, Scene};
 
 /// Limit on the chains of one chart.
 const MAX_CHAINS: usize = 300;
-/// Only so many of them say what their object waits for, because that reads the objects of the whole cluster.
+/// The most chains that also say what their object waits for. Each of these reads the objects of the whole cluster.
 const MAX_DIAGNOSED: usize = 60;
 /// A narrower bar or burst could not be hit with a mouse. [px]
 const MIN_WIDTH: f64 = 6.0;

@@ -51,7 +51,8 @@ pub(super) enum Action {
     Waits,
     /// Its requests are held back.
     WaitsFor(Limit),
-    /// The object stays in its queue while an earlier reconcile runs, which may mostly wait for a limit.
+    /// The object stays in its queue while an earlier reconcile runs. The limit is set if that reconcile mostly waits
+    /// for it.
     WaitsBehind(Option<Limit>),
     /// It waits until it is the leader.
     WaitsToLead,

@@ -24,9 +24,9 @@ const LOST: &str = "Lost";
 #[derive(Clone, Debug)]
 pub(super) struct Burst {
     stream: String,
-    /// Its first loss.
+    /// The record of the burst's first loss.
     pub began: Place,
-    /// Its totals; `None` if the run ends before the burst.
+    /// The burst's totals; `None` if the run ends before the burst does.
     totals: Option<Passing>,
 }
 

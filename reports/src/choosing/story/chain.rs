@@ -32,7 +32,7 @@ fn find_cause(log: &Log<'_>, place: Place, scheduled: Option<u32>) -> Option<Pla
     if let Some(named) = log.orders.get(&place) {
         return scheduled.into_iter().chain([*named]).find_map(|pod| unschedulable_since(log, pod, place));
     }
-    // What a periodic check has waited for or measured says more than the timer of the check.
+    // Follow what a periodic check has waited for or measured, because that explains more than the check's timer.
     if matches!(entry.act, Act::Scaling(_))
         && log.entry(entry.task as Place).origin.is_some()
         && let Some(earlier) = log.stabilized.get(&place).or(log.behind.get(&place))

@@ -22,7 +22,8 @@ pub struct Gauge {
     /// The trouble and its size, as a sentence without a full stop.
     pub headline: String,
     pub period: Period,
-    /// The time that counts. In another run the trouble may begin earlier or later, but its neighbours must stay out.
+    /// The time in which the trouble is measured. It is wide enough for a trouble that begins earlier or later in
+    /// another run, but excludes the neighbouring troubles.
     pub window: Period,
     /// When the subject was created, if the script did that. [ns]
     pub created: Option<u64>,
@@ -34,7 +35,7 @@ enum Measured {
     Requests(String),
     /// The time in a state. The holder of a lease differs between runs, so a component is known by its name.
     State { about: About, subject: String, state: TroubleState },
-    /// The same for an outage of which the summary says nothing, because it only repeats a fault.
+    /// Like `State`, for an outage that the summary omits because it only repeats a fault.
     Outage { component: String, subject: String, state: ComponentState },
 }
 
@@ -42,7 +43,8 @@ impl Gauge {
     /// `None` for the troubles of faults and commands.
     pub(super) fn of_trouble(log: &Log<'_>, trouble: &Trouble) -> Option<Gauge> {
         let Trouble { stay, about, state, .. } = trouble;
-        // A run that ends right after a command has had no time for its pods.
+        // Ignore a trouble that has only just begun: if a run ends right after a command, its pods have had no time to
+        // start.
         if !stay.has_ended && trouble.measure_length() < SECOND {
             return None;
         }

@@ -342,13 +342,15 @@ impl Story {
         }
     }
 
-    /// The same without Secrets' values, and with `the pod` instead of its name, which stands in a picture's title.
+    /// A copy of the story for a picture. It hides the values of Secrets, and says `the pod` instead of the pod's name,
+    /// which is in the picture's title.
     pub(crate) fn unnamed(&self) -> Story {
         let kind = self.object.split(' ').next().unwrap_or_default().to_lowercase();
         let belongs = |next: char| next.is_ascii_alphanumeric() || matches!(next, '-' | '.');
         let mut story = self.clone();
         for step in &mut story.steps {
-            // The other steps of a client are sentences. The line of a real program is known by its flags.
+            // Only command lines can contain a Secret; a client's other steps are sentences. A real program's command
+            // line is recognised by its flags.
             let is_line = step.text.starts_with(&step.component) || step.text.contains(" -");
             if step.kind == SpanKind::Command && is_line {
                 step.text = hide_secret_values(&step.text);
@@ -462,7 +464,7 @@ fn tell_without_state(log: &Log<'_>, object: &log::Object, question: &Question<'
     Ok(story.with_waits(chain))
 }
 
-/// A trouble that lies within the latest story, such as a rollout or the start of a pod, is a part of that story.
+/// A trouble that occurs within the latest story, such as a rollout or the start of a pod, is a part of that story.
 fn tell_past_trouble(log: &Log<'_>, trouble: &Trouble, latest: Option<Story>, all: bool) -> Story {
     let (start, end) = trouble.stay.period;
     let has_rollout = latest.as_ref().is_some_and(|latest| latest.state == State::RolledOut.as_str());

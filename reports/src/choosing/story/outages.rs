@@ -70,7 +70,7 @@ pub(super) struct Episode {
 /// The story of a component's longest outage, or of the one that the question chooses.
 pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<'_>) -> Result<Story, NoStory> {
     let name = &component.name;
-    // The summary defines these troubles. An episode knows only the record with which one begins.
+    // Prefer the summary's troubles, because an episode knows only the record with which a trouble begins.
     let is_own = |trouble: &&Trouble| matches!(trouble.about, About::Component(agent) if component.contains(agent));
     let troubles = log.troubles.iter().filter(is_own).filter(|it| component.is_whole && it.state != TroubleState::Down);
     let named = troubles.clone().filter(|trouble| question.state.is_some_and(|state| trouble.is_called(state)));
@@ -143,7 +143,8 @@ impl Episode {
     }
 
     fn is_outage(&self, log: &Log<'_>) -> bool {
-        // A member gives up a silent leader just before it elects the next. The outage is the silence before that.
+        // A member gives up a silent leader just before it elects the next. That brief election is not an outage: the
+        // outage is the silence before it.
         let first = log.entry(self.began);
         let is_brief = self.ended.is_some_and(|end| log.entry(end).at - first.at < WAIT);
         let is_election = is_brief && matches!(first.act, Act::Member(EtcdNote::LeaderLost { .. }));

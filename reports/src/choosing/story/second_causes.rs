@@ -21,7 +21,7 @@ const MAX_COMPARED: usize = 20;
 struct SecondCause {
     record: Place,
     headline: String,
-    /// The time that it explains. [ns]
+    /// The delay that this cause explains. [ns]
     delay: i64,
 }
 
@@ -96,7 +96,7 @@ fn find_second_cause(log: &Log<'_>, place: Place) -> Option<SecondCause> {
             }
         }
         (Act::Reply { code, .. }, _) => format!("Why {component} got the error {code} at {at}:"),
-        // The step itself names such a fault.
+        // The step of a late delivery already names the fault.
         (Act::Wait(wait), Act::FaultBegan(_) | Act::FaultEnded(_)) if wait.awaited == Awaited::Delivery => return None,
         (Act::Wait(_) | Act::Member(_), Act::FaultBegan(_)) => {
             delay = i64::MAX;

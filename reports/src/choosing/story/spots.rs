@@ -45,7 +45,7 @@ impl Spot {
         matches!(self.topic, Topic::Episode(_) | Topic::Burst { .. })
     }
 
-    /// The story of its start, after what its object then waits for.
+    /// Like `explain`, and also says what the object waits for at the start of this spot.
     pub fn diagnose(&self, log: &Log<'_>) -> Story {
         match self.topic {
             Topic::State(place) | Topic::Record(place) => waits::add_chain_of_record(log, self.explain(log), place),

@@ -75,7 +75,7 @@ fn is_part_of(span: &Span, before: &Span, is_last: bool) -> bool {
         Action::Awaits { awaited: Awaited::VolumeBinding, .. } => span.action == before.action,
         _ if !is_end(span) || span.end > before.end => false,
         Action::Fault(_) => !is_last,
-        // The end of a member of etcd has two records.
+        // The end of an etcd member has two records, which make one step.
         _ => is_end(before) && before.by == span.by,
     }
 }
@@ -154,7 +154,7 @@ impl Grouping<'_> {
         let next = self.at((link + 1).min(self.links.len() - 1));
         let extra = (self.at(link).saturating_add(length).min(next) - self.end).max(0);
         self.end += extra;
-        // The waits for limits that were taken out of the step follow it.
+        // Prolong the trailing waits for limits too, back to the step from which they were split off.
         for span in self.spans.iter_mut().rev() {
             span.end += extra;
             if !span.action.is_limited() {

@@ -43,7 +43,7 @@ pub(super) fn diagnose_requests(log: &Log<'_>, object: &Object) -> Option<(i64, 
 impl Story {
     pub(super) fn with_waits(self, waits: Option<(i64, Link)>) -> Story {
         let Some((waits_at, chain)) = waits else { return self };
-        // The chain says more than the count of the pods that are not ready.
+        // Drop the note that counts the unready pods, because the chain is more informative.
         let note = if self.state == State::Progressing.as_str() { String::new() } else { self.note };
         Story { waits: Some(chain), waits_at, note, ..self }
     }
@@ -56,7 +56,8 @@ pub(super) fn add_chain_of_record(log: &Log<'_>, story: Story, place: Place) -> 
     let mut ends = list_turns(log, object).into_iter().filter(|turn| turn.is_ready).map(|turn| turn.place);
     let mut writes = object.commits.iter().map(|commit| *commit as Place);
     let ends = [ends.find(|end| *end > place), writes.find(|it| *it > place && is_deletion(&log.entry(*it).act))];
-    // The status follows a record after a moment. A restart, though, replaces the exit that explains it.
+    // Look a moment after the record, when the status has caught up. For a restart, look at once, because the new
+    // status replaces the exit that explains the restart.
     let at = match ends.into_iter().flatten().min() {
         _ if matches!(entry.act, Act::Container(_)) => entry.at,
         Some(end) => entry.at + ((log.entry(end).at - entry.at) / 2).min(SECOND as i64),
@@ -72,7 +73,8 @@ pub(super) fn choose_trouble(
     mut troubles: Vec<&Trouble>,
     question: &Question<'_>,
 ) -> Result<Option<Story>, NoStory> {
-    // A reason such as CrashLoopBackOff belongs to several states, of which the last begins with that reason.
+    // A reason such as CrashLoopBackOff occurs in several states. Take the last state, because that begins with the
+    // reason.
     let Some(state) = troubles.iter().map(|trouble| trouble.state).max() else { return Ok(None) };
     troubles.retain(|trouble| trouble.state == state);
 
@@ -115,8 +117,8 @@ pub(super) fn explain_trouble(log: &Log<'_>, trouble: &Trouble, all: bool) -> St
     story.with_waits(diagnose_name(log, object.as_id(), if stay.has_ended { start.midpoint(end) } else { end }))
 }
 
-/// A trouble that lasts comes first. Of equally long ones, that whose state says most. Less than a second is no
-/// trouble, as in the summary.
+/// The longest trouble, where a trouble that still lasts comes first. Of equally long troubles, the most informative
+/// state wins. As in the summary, troubles of less than a second are ignored.
 pub(super) fn find_longest<'t>(troubles: impl Iterator<Item = &'t Trouble>) -> Option<&'t Trouble> {
     let noticeable = troubles.filter(|trouble| trouble.measure_length() >= SECOND);
     noticeable.min_by_key(|trouble| (trouble.stay.has_ended, Reverse(trouble.measure_length()), trouble.state))
@@ -141,7 +143,8 @@ fn find_first_record(log: &Log<'_>, trouble: &Trouble) -> Option<Place> {
     let landmarks = log.landmarks.iter().copied().filter(is_at_start);
     let name = match &trouble.about {
         About::Object(name) => name,
-        // The account may know the start of such a trouble only from its next sample.
+        // The account may notice a component's trouble only at its next sample, so also search shortly before the
+        // start.
         About::Component(agent) => {
             let near = log.landmarks.iter().copied().filter(|it| (start - LAG..=start).contains(&log.entry(*it).at));
             return near.rev().find(|place| log.entry(*place).by.name() == agent.name());

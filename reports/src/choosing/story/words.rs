@@ -152,7 +152,8 @@ pub(super) struct ErrorAnswers {
     pub has_first_loss: bool,
 }
 
-/// Only the account has them. Its times differ a little from those of `began`, the record of the burst's first loss.
+/// Reads the error answers from the account, because the trace lacks them. The account's times differ a little from the
+/// time of `began`, the record of the burst's first loss.
 pub(super) fn find_error_answers(log: &Log<'_>, stream: &str, began: Place) -> ErrorAnswers {
     let mut answers = ErrorAnswers::default();
     let at = log.entry(began).at.max(0) as u64;
@@ -178,7 +179,7 @@ fn describe_loss(log: &Log<'_>, span: &Span, passing: &Passing) -> String {
         "" => "no pod".to_owned(),
         pod => format!("Pod {pod}"),
     };
-    // Only a loss by old rules has a second cause.
+    // A loss has a second cause only if a proxy's rules were out of date.
     match passing.via.and_then(|node| log.setup.nodes.get(node as usize)) {
         Some(node) if log.behind.contains_key(&span.records.1) => {
             format!("{text}: the old rules of {} lead to {target}", node.name)

@@ -12,21 +12,21 @@ use crate::painting::theme::Color;
 pub(crate) struct Chart {
     pub title: String,
     pub subtitle: String,
-    /// What happened in its time, for the alternative text.
+    /// What happened in the chart's time range, for the alternative text.
     pub statements: Vec<String>,
     /// How to reproduce the run.
     pub source: String,
     pub shown: Period,
     /// The instant that the axis calls zero. Earlier ones are negative.
     pub origin: u64,
-    /// Whether the legend says which time of the transcript that is.
+    /// Whether the legend says where `origin` is in the transcript.
     pub names_origin: bool,
     /// Whether the run ends with the chart, so that its last states need some room.
     pub is_last: bool,
     /// Periods that are cut out of the axis, in order.
     pub idle: Vec<Period>,
     pub marks: Vec<Mark>,
-    /// Where the set-up ends. The nearer a mark is to it, the sooner it gets room.
+    /// Where the set-up ends. If not all marks have room, those nearest to this instant are preferred.
     pub focus: u64,
     pub brackets: Vec<Bracket>,
     /// Faults, shaded across all rows.
@@ -157,7 +157,7 @@ pub(crate) struct Bar {
     pub category: Option<String>,
     /// Its line within the lane, for work that overlaps.
     pub line: u8,
-    /// Whether its label may stand before it, as that of work may.
+    /// Whether the bar's label may be drawn before the bar, as for bars of work.
     pub may_follow_label: bool,
 }
 

@@ -46,7 +46,7 @@ pub(crate) struct Node {
     /// Taints and labels.
     pub remarks: Vec<String>,
     pub pods: Vec<Pod>,
-    /// They are drawn like pods without a request, above those.
+    /// The node's devices. They are drawn like pods without a request, above the pods.
     pub devices: Vec<Pod>,
     /// In the unit of the pods' requests; 0 if pods are not sized.
     pub capacity: u64,

@@ -37,7 +37,7 @@ pub(crate) struct Row {
     pub form: Form,
     pub has_failed: bool,
     pub is_stressed: bool,
-    /// Whether it belongs to the step above it, and so has no number.
+    /// Whether the row belongs to the step above it, and so has no number.
     pub continues_step: bool,
 }
 

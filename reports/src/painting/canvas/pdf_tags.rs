@@ -10,7 +10,7 @@ use super::Scene;
 #[derive(Default)]
 pub(super) struct Tags<'a> {
     pages: Vec<TaggedPage<'a>>,
-    /// Those of the page that is being painted. The place of each is the identifier of its marked content.
+    /// The scenes of the page that is being painted. The index of a scene is the identifier of its marked content.
     open: Vec<&'a Scene>,
 }
 

@@ -108,7 +108,7 @@ fn rectangle(line: &str) -> Option<(&str, String)> {
     Some((style.strip_suffix("/>")?, format!("M{x} {y}h{width}v{height}h-{width}z")))
 }
 
-/// The same for a line. A hatched area has hundreds of them.
+/// Like `rectangle`, for a line. A hatched area has hundreds of lines.
 fn split_line(line: &str) -> Option<(&str, String)> {
     let (style, rest) = line.strip_prefix("<line ")?.split_once(" x1=")?;
     let [x1, y1, x2, y2] = Vec::from_iter(rest.split('"').skip(1).step_by(2))[..] else { return None };

@@ -145,7 +145,8 @@ fn cut_path(points: &[Point], hole: &Area) -> Vec<Vec<Point>> {
     pieces
 }
 
-/// The outline goes on around the part in the hole, in the other direction, which leaves that part unfilled.
+/// Cuts a hole into a polygon. The outline is extended around the hole in the opposite direction, which leaves the hole
+/// unfilled.
 fn cut_polygon(mut points: Vec<Point>, hole: &Area) -> Vec<Point> {
     let mut inner = points.clone();
     for side in 0..4 {

@@ -6,7 +6,7 @@ use crate::painting::meanings::{SpanKind, Tone};
 /// The fills of the first versions or workloads while they are ready, for a light and a dark background. Their
 /// lightness lies between those of the states without hatching.
 const READY_FILLS: [(u32, u32); 3] = [(0x818EC1, 0x7389E9), (0xF4BD52, 0xDBA131), (0x73479B, 0xCFB2EB)];
-/// Opacity of the further ones. Full colours would outweigh a failure. [percent]
+/// Opacity of the fills for further versions or workloads. Full colours would stand out more than a failure. [percent]
 const READY: u8 = 62;
 /// Opacity of a version or workload that is not ready. [percent]
 const PALE: u8 = 38;

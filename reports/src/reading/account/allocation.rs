@@ -96,7 +96,7 @@ pub struct Waits {
     /// The number of Jobs by their wait, which is rounded down to three digits so that the map stays small. [ms]
     #[serde(with = "super::pairs")]
     pub counts: BTreeMap<u64, u64>,
-    /// The part of `counts` that is of Jobs that have not started.
+    /// The part of `counts` that belongs to Jobs which have not started.
     #[serde(with = "super::pairs")]
     pub not_started: BTreeMap<u64, u64>,
     /// Of the exact waits. [ms]
@@ -158,7 +158,7 @@ impl Waits {
         self.longest = self.longest.max(other.longest);
     }
 
-    /// If not, the numbers are only lower bounds.
+    /// Whether all Jobs have started. If not, the waits are only lower bounds.
     pub fn have_all_started(&self) -> bool {
         self.not_started.is_empty()
     }

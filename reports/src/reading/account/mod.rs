@@ -86,11 +86,11 @@ pub struct Account {
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lookup_types: Vec<String>,
-    /// Only the account of a figure or of a stored run has them.
+    /// Filled only in the account of a figure or of a stored run.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repeated_commands: Vec<RepeatedCommand>,
-    /// Only the account of a figure, a diagnosis or a stored run has it.
+    /// Filled only in the account of a figure, a diagnosis or a stored run.
     #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Evidence::is_empty")]
     pub evidence: Evidence,

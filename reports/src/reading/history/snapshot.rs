@@ -162,7 +162,8 @@ impl<'a> Snapshot<'a> {
             Relation::Owns => with_pods.contains(&edge.from) && with_pods.contains(&edge.to),
             Relation::RunsAs if edge.to.name == "default" && !bound.contains(&edge.to) => false,
             _ if !self.has_pods(&edge.from) && edge.from.kind != "Pod" => true,
-            // The claim that was made from the template has the same edge.
+            // Skip a template's edge to its StorageClass, because the claim that was made from the template has the
+            // same edge.
             _ if edge.to.kind == "StorageClass" => false,
             _ if edge.from.kind == "Pod" => true,
             _ if *self.find_workload(&edge.from) != edge.from => false,

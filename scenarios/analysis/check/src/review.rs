@@ -77,13 +77,14 @@ impl Review {
             || self.has_gaps() && !self.lets_gaps_pass()
     }
 
-    /// Only the limits of wavetank may pass.
+    /// Whether objects that are not judged may pass. They may only if the reason is a limit of wavetank, and not an
+    /// error in the files.
     pub(crate) fn lets_gaps_pass(&self) -> bool {
         self.warns_of_not_judged && !self.has_errors()
     }
 
-    /// Whether the real tools would refuse something. With a change, an error that remains not judged is one of the
-    /// base too.
+    /// Whether the real tools would refuse something. This is false for a change: a new error is a finding, so an error
+    /// that is left as not judged is also in the base.
     pub(crate) fn has_errors(&self) -> bool {
         self.checks().any(|check| check.change.is_none() && check.coverage.has_open_error())
     }

@@ -27,7 +27,7 @@ pub(crate) struct Side<'a> {
     /// Of each workload that has pods, without their tags.
     images: BTreeMap<Subject, BTreeSet<String>>,
     with_ready_pods: BTreeSet<Subject>,
-    /// That of one pod of each workload.
+    /// For each workload, the spec of one of its pods.
     specs: BTreeMap<Subject, Arc<PodSpec>>,
     /// The workloads that the trials can say something about.
     complete: BTreeSet<Subject>,
@@ -153,7 +153,7 @@ impl<'a> Side<'a> {
         let finding = found.finding();
         let experiment = found.experiment();
         let Some(tested) = self.tested.get(&experiment) else { return false };
-        // This trial takes no pods away, and its findings are about requests that never arrived.
+        // The references trial removes no pods. Its findings are about requests that never arrived.
         let is_of_references = experiment.kind == Kind::References;
 
         let needs_pods = other.workloads.contains(&finding.who);
@@ -174,7 +174,8 @@ impl<'a> Side<'a> {
         let finding = found.finding();
         let experiment = found.experiment();
         let mut own = self.list_own(who, experiment).iter().map(|one| one.finding());
-        // Without any volume, or with an unknown image, the data goes with each pod too, and has no finding.
+        // A missing finding does not prove that the data is safe. A pod without any volume, or with an unknown image,
+        // also loses its data but gets no finding.
         if let Effect::DataLost { folder, .. } = &finding.effect
             && !own.clone().any(Finding::loses_data)
         {

@@ -226,7 +226,7 @@ impl Survey {
         self.failures.first().map(|tried| verdict::find_audiences(&tried.forks[0].session())).unwrap_or_default()
     }
 
-    /// With the first seed.
+    /// What is broken before any failure, with the first seed.
     pub(crate) fn find_breakage(&self) -> Breakage {
         self.failures.first().map_or_else(Breakage::default, |tried| Breakage::of(&tried.forks[0].session()))
     }

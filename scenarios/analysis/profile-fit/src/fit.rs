@@ -139,7 +139,7 @@ impl Fitting {
     fn find_room_in_write(&self) -> Option<f64> {
         let write = [Measure::EtcdWrite, Measure::Write].iter().find_map(|measure| self.real.get(measure))?.mean;
         let fsync = self.real.get(&Measure::Fsync).map_or(0.0, |fsync| fsync.mean);
-        // Half of the rest is left to the other steps.
+        // Give the round trip only half of the remaining time, and leave the other half to the other steps.
         Some((write - fsync).max(write / 10.0) / 2.0)
     }
 

@@ -69,7 +69,8 @@ impl Metrics {
             if std::mem::take(&mut is_first) && !is_metric(content) {
                 return Err(locate(Defect::NoMetric));
             }
-            // Editors and `$(…)` drop the last line break. No histogram ends with a line that is used.
+            // Editors and `$(…)` drop the last line break, so its absence does not prove that the file is cut. But a
+            // complete histogram never ends with a line that is used here, so such a last line does.
             let may_be_cut = !line.ends_with('\n');
             if may_be_cut && !is_metric(content) {
                 return Err(locate(Defect::CutInLine));

@@ -28,7 +28,7 @@ pub struct Answer {
 pub(crate) enum Verdict {
     /// Leaving out any one of the steps with the role [`Role::Cause`] removes most of the trouble.
     Steps,
-    /// Only leaving out both of them does.
+    /// Only leaving out both steps removes most of the trouble.
     Pair {
         without_both: u64,
     },

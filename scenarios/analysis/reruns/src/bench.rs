@@ -16,7 +16,7 @@ use crate::answer::Outcome;
 
 /// A rerun may have this many times the events of the run: its waits may time out, and a repair may be left out.
 const MAX_GROWTH: u64 = 4;
-/// The same for a run so small that a single timeout is larger.
+/// The limit on a rerun's events is at least this, because in a very small run a single timeout exceeds `MAX_GROWTH`.
 const MIN_EVENTS: u64 = 100_000;
 
 /// A run with all steps, to which the reruns with the same seed are compared.
@@ -115,7 +115,8 @@ impl Bench<'_> {
         Rerun { outcome, record: Arc::new(record), events }
     }
 
-    /// A step from the second half of the trouble may be a repair that the script makes only if something is broken.
+    /// Whether a rerun has skipped a step from before the middle of the trouble. A later step does not count, because
+    /// it may be a repair that the script makes only if something is broken.
     fn has_missed_step(&self, record: &StepRecord) -> bool {
         let middle = self.gauge.period.0.midpoint(self.gauge.period.1);
         let mut earlier = self.original.record.calls.iter().filter(|call| call.id.number == 0 && call.began <= middle);

@@ -20,7 +20,8 @@ use crate::steps::{Step, list_steps};
 
 /// The seeds besides the run's own that must have the trouble, and agree.
 const OTHER_SEEDS: usize = 2;
-/// The seeds that are tried if one of those lacks the trouble. It then depends on chance, as a race does.
+/// How many further seeds are tried if one of the `OTHER_SEEDS` lacks the trouble. The trouble then depends on chance,
+/// as a race does.
 const MORE_SEEDS: usize = 11;
 /// The reruns with which one suspect is confirmed.
 const CONFIRMATION: usize = 2 * OTHER_SEEDS;
@@ -61,7 +62,7 @@ impl<'a> Search<'a> {
         self.search().0
     }
 
-    /// The same, and the run without the cause, up to the end of the run itself. [ns]
+    /// Like `find_cause`, and also returns the run without the cause, up to `end`, the end of the original run. [ns]
     pub fn find_proof(&self, end: u64) -> (Answer, Option<Proof>) {
         let (answer, searching) = self.search();
         let proof = searching.and_then(|searching| searching.run_without_cause(&answer.verdict, end));
@@ -180,7 +181,7 @@ impl Searching<'_> {
     /// Such a command seems to be needed beside the real cause.
     fn acquit_shifted_placement(&mut self) {
         let causes = self.list_nearest(|step| step.row.role == Role::Cause);
-        // The nearest stays, so that a cause remains.
+        // Never acquit all causes: keep the nearest step that is not a command, or else the nearest command.
         let kept = causes.iter().find(|step| !self.steps[**step].is_command).or(causes.first()).copied();
         for step in causes {
             if Some(step) == kept || !self.steps[step].is_command {
@@ -216,7 +217,8 @@ impl Searching<'_> {
             pairs.extend(firsts.map(|first| [*first.min(second), *first.max(second)]));
         }
 
-        // One rerun can spare all pairs. It keeps the repairs and the set-up, without which a trouble grows.
+        // First leave out all harmless steps in one rerun. If the trouble remains, no pair has to be tried. Repairs and
+        // the set-up stay, because the trouble grows without them.
         let idle =
             Vec::from_iter(steps.into_iter().filter(|step| find_size(&self.steps[*step]) <= Some(size + size / 4)));
         if pairs.len() > BATCH && idle.len() > 2 && self.count_next_batch() > 0 {
@@ -242,7 +244,8 @@ impl Searching<'_> {
         let reruns = self.bench.run_all(trials.collect());
         let mut suspects = Vec::new();
         for (pair, rerun) in pairs.iter().zip(reruns) {
-            // Otherwise a step that just misses the mark would pass together with any other.
+            // Compare a pair with the better of its two steps alone. Otherwise a step that just misses the threshold
+            // would pass together with any other step.
             let least =
                 pair.iter().filter_map(|step| find_size(&self.steps[*step])).min()?.min(self.bench.original.size);
             suspects

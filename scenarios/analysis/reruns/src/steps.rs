@@ -18,7 +18,7 @@ pub(crate) struct Step {
     position: usize,
     /// From the start of the trouble to the nearest call. [ns]
     pub distance: u64,
-    /// Whether it stands for all turns of a loop, each of which is also a step.
+    /// Whether this step stands for all turns of a loop, each of which is also a step.
     pub is_sum: bool,
     pub is_command: bool,
 }

@@ -45,7 +45,8 @@ impl Answer {
             let is_last = is_aside || self.verdict == Verdict::NoRecipe;
             return if is_last { format!("{steps}\n{verdict}{table}") } else { format!("{verdict}{table}\n{steps}") };
         };
-        // If the chain has one end, the other step of a pair has only caused a similar trouble, which is over.
+        // A pair is not exact if the chain has only one end. One step of the pair has then only caused a similar
+        // trouble, which is over.
         let is_exact = self.verdict == Verdict::Steps || gauge.counts_requests() || chain.list_ends().len() > 1;
         if self.has_cause() && is_exact {
             let brief = chain.write_briefly();
@@ -170,7 +171,7 @@ impl Answer {
             (0, _) => format!("{} of steps", counted(pairs, "pair")),
             _ => format!("{} and {}", counted(steps, "step"), counted(pairs, "pair")),
         };
-        // Enough for these reruns, and for those with other seeds.
+        // Suggest a limit that is enough for the untried reruns, and for their confirmation with other seeds.
         let more = self.events.saturating_mul(2 * (steps + pairs) as u64 + 40);
         let enough = self.max_events.saturating_add(more).next_multiple_of(100_000);
         let limit = with_commas(self.max_events);

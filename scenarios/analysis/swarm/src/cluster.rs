@@ -135,9 +135,11 @@ fn draw_settings(seed: u64) -> Value {
             "leader-elect" => continue,
             // Each node has its own limit already.
             "max-pods" => continue,
-            // It is for one member during a run, and is refused for all of them.
+            // This flag is set for one member during a run. The description of a cluster, which sets it for all
+            // members, is refused.
             "force-new-cluster" => continue,
-            // Each request draws lots, so runs with and without the shortcut for renewals cannot be compared.
+            // Each request draws a random number, so runs with and without the shortcut for renewals cannot be
+            // compared.
             "goaway-chance" => continue,
             // One is refused without the other.
             "eviction-soft-grace-period" => "eviction-soft",

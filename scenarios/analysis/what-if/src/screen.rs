@@ -35,7 +35,8 @@ pub fn wrap_cell(text: &str, width: usize) -> Vec<String> {
     break_lines(text, Options::new(width).subsequent_indent(" "))
 }
 
-/// Wraps each line that is too wide. The rest of a line stands below its words, and not below a level such as `outage`.
+/// Wraps each line that is too wide. Continuation lines are aligned with the text, and not with a leading level such as
+/// `outage`.
 pub fn wrap_lines(text: &str) -> String {
     let mut wrapped = String::new();
     for line in text.lines() {

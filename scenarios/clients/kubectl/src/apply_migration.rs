@@ -108,7 +108,8 @@ fn move_managers<'a>(
         }
 
         let managers: Value = after.iter().map(Entry::to_json).collect();
-        // With `replace` instead of `test`, another version is a conflict and no invalid request.
+        // Use `replace` instead of `test` for the version, so that a changed object gives a conflict and not an invalid
+        // request.
         let patch = json!([
             {"op": "replace", "path": "/metadata/managedFields", "value": managers},
             {"op": "replace", "path": "/metadata/resourceVersion", "value": text(object, "/metadata/resourceVersion")},

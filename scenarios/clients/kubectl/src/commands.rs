@@ -46,7 +46,7 @@ pub(crate) fn dispatch(session: &mut Session) -> Step<()> {
         return without_action(session, &names, &words);
     };
     if verb == "diff" {
-        // Its exit code 1 means that there are differences.
+        // `diff` uses the exit code 1 for differences, so its errors have 2.
         session.error_code = 2;
     }
     let args = parse(&words, command.words, command.flags).map_err(|failure| match failure {

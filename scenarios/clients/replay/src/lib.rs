@@ -102,7 +102,8 @@ pub struct Chunk {
 pub struct Reading {
     pub kind: ReadingKind,
     pub word: String,
-    /// The word before it in its line, which tells it from an equal word elsewhere. Empty at the start of a line.
+    /// The previous word in the line, which distinguishes this word from an equal word elsewhere. Empty at the start of
+    /// a line.
     pub before: String,
 }
 
@@ -111,7 +112,7 @@ pub struct Reading {
 pub enum ReadingKind {
     /// A word of a table's cell that has ages.
     AgeInTable,
-    /// The same in the text of `kubectl describe`.
+    /// A word of an age in the text of `kubectl describe`.
     AgeInText,
     /// Measured CPU or memory.
     Usage,

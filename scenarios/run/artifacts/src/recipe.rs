@@ -135,9 +135,10 @@ fn digest_text(text: &str) -> String {
 }
 
 struct Digests {
-    /// It is the same in a checkout with CRLF. If line ends matter to the run, its fingerprint shows that.
+    /// The digest without carriage returns, which is the same in a checkout with CRLF. If line ends matter to the run,
+    /// the run's fingerprint shows that.
     without_returns: String,
-    /// Older runs have this one.
+    /// The digest of the exact bytes, which older runs have stored.
     exact: String,
 }
 

@@ -84,7 +84,7 @@ fn list_roles(change: &Change) -> Listing<'_> {
             listing.entry(who).or_default().push((index, role));
         }
     }
-    // An object that all its releases give up, and that the change still has, is among the plain manifests now.
+    // If all releases give up an object that the change still has, the object has moved to the plain manifests.
     for roles in listing.values_mut().filter(|roles| roles.iter().all(|(_, role)| *role == Role::Loses)) {
         roles.push((0, Role::Gains));
     }

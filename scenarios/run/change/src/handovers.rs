@@ -14,11 +14,11 @@ const WITH_DATA: [&str; 2] = ["PersistentVolumeClaim", "Namespace"];
 /// The indices of the releases that have one object.
 #[derive(Clone, Default)]
 pub(crate) struct Holders {
-    /// Before the change. Any of them may be the one that has last written it.
+    /// The releases that have the object before the change. Any of them may have written it last.
     pub owners: BTreeSet<usize>,
-    /// Those of the owners that no longer have it.
+    /// The owners that no longer have the object after the change.
     pub givers: BTreeSet<usize>,
-    /// Those that have it only after the change.
+    /// The releases that have the object only after the change.
     pub takers: BTreeSet<usize>,
 }
 
@@ -45,8 +45,8 @@ impl Holders {
     }
 }
 
-/// For each release, `pruned` has the objects that it prunes, and `awaited` the releases before it. Appends to the
-/// latter, and returns a warning for each order that is assumed.
+/// Orders the releases that exchange objects. For each release, `pruned` has the objects that it prunes, and `awaited`
+/// the releases that run before it. Appends to `awaited`, and returns a warning for each order that is assumed.
 pub(crate) fn order_releases(
     holders: &BTreeMap<Subject, Holders>,
     differences: &[Difference<'_>],
@@ -78,7 +78,8 @@ pub(crate) fn order_releases(
     warnings
 }
 
-/// If the giver is first, the object is deleted and created again. The other order can lose it for good.
+/// Whether the result is worse if the taker runs first: it may refuse the object, or the giver may delete it for good.
+/// If the giver runs first, the object is only deleted and created again.
 fn is_worse_with_taker_first(giver: &Difference<'_>, taker: &Difference<'_>) -> bool {
     let stays_deleted = giver.prunes_taken_objects() && !taker.tool.restores_deleted_objects();
     giver.settings.name != taker.settings.name && (taker.refuse_takeover(giver).is_some() || stays_deleted)

@@ -39,9 +39,9 @@ pub(crate) struct ReleasePlan<'a> {
     pub base_steps: Vec<Step<'a>>,
     /// The indices of the releases that must be finished before this one begins.
     pub dependencies: Vec<usize>,
-    /// The same for those that are only assumed to be earlier, and so need not succeed.
+    /// Like `dependencies`, for the releases that are only assumed to run earlier, and so need not succeed.
     pub follows: Vec<usize>,
-    /// The objects that it gets from other releases, and those that it gives up to them.
+    /// `gained` has the objects that this release gets from other releases, and `lost` those that it gives up to them.
     pub gained: BTreeSet<Subject>,
     pub lost: BTreeSet<Subject>,
     /// The releases from which it does not take over an object, by their indices, each with the reason.
@@ -139,8 +139,8 @@ impl<'a> Plan<'a> {
         others.into_iter().filter_map(|&other| Some((other, difference.refuse_takeover(&all[other])?))).collect()
     }
 
-    /// Whether an object stays because another release has had it all along. The files do not show which of the two is
-    /// its owner, so the worse is assumed only for a claim.
+    /// Whether an object is not pruned because another release has had it all along. The files do not show which
+    /// release owns it. The worse case, that it is pruned, is assumed only for a PersistentVolumeClaim.
     fn spare_shared(&mut self, difference: &Difference<'_>, old: &Value, all: &[Difference<'_>]) -> bool {
         let who = subject(old);
         let Some(keeper) = self.holders.get(&who).and_then(Holders::find_keeper) else { return false };

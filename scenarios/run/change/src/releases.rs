@@ -107,9 +107,11 @@ impl<'a> Grouping<'a> {
             if !before.contains(who) && self.list_old_owners(who).any(|owner| !self.hands_over_by_hand(owner)) {
                 listed.gained.insert(who.clone());
             } else if !after.contains(who) && self.remaining.contains(who) {
-                // Once it is resumed, a suspended release finds the marks of the new owner.
+                // A suspended release prunes nothing now. When it is resumed, the object already has the marks of its
+                // new owner.
                 let is_left_alone = self.hands_over_by_hand(name) || release.is_suspended;
-                // The objects of a release that the files no longer show may just have an unknown tool.
+                // If the files no longer show the release, its objects may still be deployed by a tool that wavetank
+                // does not know.
                 let is_unknown = !self.new.owners.contains_key(who) && !self.new.releases.contains_key(name);
                 if is_left_alone || is_unknown {
                     continue;

@@ -31,7 +31,7 @@ pub struct Side {
     pub(crate) custom: Vec<CustomResource>,
     /// The names of the releases of each object whose tool is known.
     pub(crate) owners: BTreeMap<Subject, BTreeSet<String>>,
-    /// By their names. Several clusters may have a version of one each.
+    /// The releases by name. Each of several clusters may have its own version of a release.
     pub(crate) releases: BTreeMap<String, Vec<Release>>,
     /// The names of the releases that deploy objects of Flux or Argo CD.
     pub(crate) parents: BTreeSet<String>,
@@ -133,7 +133,7 @@ impl Side {
     }
 }
 
-/// Only a release with objects is known with its chart, so the others come second.
+/// The releases by name. Those with objects are added first, because only they are known together with their chart.
 fn list_releases(rendered: &Rendered) -> BTreeMap<String, Vec<Release>> {
     let mut releases = BTreeMap::<String, Vec<Release>>::new();
     for release in rendered.objects.iter().flat_map(|object| object.origin.list_releases()) {

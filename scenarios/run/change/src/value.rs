@@ -124,13 +124,14 @@ struct Reinstalled {
 pub struct ReleaseObjects {
     pub release: Release,
     pub objects: Vec<Subject>,
-    /// Those of them that only other releases have before the change.
+    /// The objects that belong only to other releases before the change.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub gained: BTreeSet<Subject>,
-    /// Those of them that only other releases have after the change.
+    /// The objects that belong only to other releases after the change.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub lost: BTreeSet<Subject>,
-    /// The releases with which it shares objects already. If its tool does not allow that, they are in other clusters.
+    /// The releases with which this release already shares objects. If its tool does not allow sharing, they must be in
+    /// other clusters.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub sharers: BTreeSet<String>,
     /// Whether only the base has this release.

@@ -38,7 +38,7 @@ pub(crate) fn make_class(name: &str) -> Value {
     json!({"apiVersion": of.api_version(), "kind": of.name(), "metadata": {"name": name}, "spec": {"selectors": [selector]}})
 }
 
-/// It has the name of its class.
+/// A slice of assumed devices, which is named after their class.
 pub(crate) fn make_slice(class: &str) -> Value {
     let of = Kind::RESOURCE_SLICE;
     // The pods that share a claim must run on one node, as with a GPU.

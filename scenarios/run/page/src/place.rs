@@ -73,7 +73,7 @@ pub(crate) fn set(steps: &mut [Step], reading: &Reading<'_>) {
     }
 }
 
-/// For each command, whether its terminal gets an `exit` before any command that leaves the present shell otherwise.
+/// For each command: whether its terminal gets an `exit` later, before any other command leaves the present shell.
 fn list_coming_exits(steps: &[Step]) -> Vec<bool> {
     let mut by_terminal = BTreeMap::new();
     let mut exits = Vec::new();

@@ -43,8 +43,8 @@ pub struct Command {
     /// Without its prompt, with continuation lines and here-documents.
     pub text: String,
     pub place: Place,
-    /// Number of the command that opened the shell there, from 0. It has to be typed again if that shell has been left.
-    /// `None` on the reader's machine, and if the page has no such command.
+    /// The number, from 0, of the command that opened the shell at `place`. That command has to be typed again if the
+    /// shell has been left. `None` on the reader's machine, and if the page has no such command.
     pub opened_by: Option<usize>,
     /// The output that the page shows.
     pub shown: Option<Shown>,
@@ -70,7 +70,7 @@ pub struct Command {
     pub interrupts: bool,
     /// Whether the page has colour codes in it, or no-break spaces in the place of some of its blanks.
     pub pasted: bool,
-    /// Whether only a heading says that the reader has left a container's shell before it.
+    /// Whether only a heading suggests that the reader has left a container's shell before this command.
     #[doc(hidden)]
     pub is_place_guessed: bool,
     /// The lines in which a transcript below has it again, with its output.

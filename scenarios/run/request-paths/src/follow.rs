@@ -209,8 +209,9 @@ pub fn is_known_to_refuse(images: &Images, pod: &Pod, port: &ServicePort) -> boo
     find_other_protocol(port).is_none() && pod.spec.api.host_network != Some(true) && list_servers(pod).all(refuses)
 }
 
-/// All ports are known of a described image, and of an official image that nothing configures. A port that the manifest
-/// declares or probes is the author's word that the latter has it too.
+/// Whether a container certainly does not listen on a port. All ports are known for a described image, and for an
+/// official image that nothing configures. But an official image is trusted to have the ports that its manifest
+/// declares or probes.
 fn is_known_to_lack(images: &Images, container: &Container, port: u16) -> bool {
     let Some(image) = container.image.as_deref() else { return false };
     let lacks_port = |ports: &[u16]| !ports.is_empty() && !ports.contains(&port);

@@ -31,7 +31,7 @@ struct Found {
     cause: u64,
 }
 
-/// Between an attempt and the write that has caused it lie a reconcile and a few waits.
+/// A reconcile and a few waits come between an attempt and the write that has caused it.
 const MAX_CAUSES: usize = 6;
 
 /// The fields that every record has.

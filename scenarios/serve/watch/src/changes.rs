@@ -61,7 +61,8 @@ impl Changes {
             return;
         };
 
-        // The search for wavetank.toml or a repository looks into every folder up to the root. Those are busy folders.
+        // Do not watch the folders above the working directory. The search for wavetank.toml or a repository looks into
+        // each of them, but they change all the time.
         let here = std::env::current_dir().ok();
         let is_above = |folder: &Path| here.as_ref().is_some_and(|here| here != folder && here.starts_with(folder));
         self.inputs.clone_from(&journal.inputs);

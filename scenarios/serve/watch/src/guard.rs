@@ -46,7 +46,7 @@ fn wait_until_useless(file: &Path, parent: Option<u32>) {
     while file.exists() {
         thread::sleep(STOP_CHECK);
         if find_parent() != parent {
-            // No other process is left to remove it, or to read an error.
+            // The watching process is gone, so no other process would remove the journal, or read an error.
             let _ = fs::remove_file(file);
             return;
         }

@@ -41,7 +41,8 @@ impl Pass {
             let output = loop {
                 match outputs.recv_timeout(STOP_CHECK) {
                     Ok(output) => break output?,
-                    // The process ends when it misses the file, which an earlier turn may have removed.
+                    // Removing the file tells the process to end. An earlier turn of this loop may have removed it
+                    // already.
                     Err(RecvTimeoutError::Timeout) if should_stop() => drop(std::fs::remove_file(&file)),
                     Err(RecvTimeoutError::Timeout) => {}
                     Err(error) => return Err(io::Error::other(error)),

@@ -166,7 +166,7 @@ fn markdown_page(run: &Stored, path: &Path) -> Result<(String, Files), CommandEr
     }
 
     let mut pieces = transcript(run)?;
-    // Of charts with one name, the file has the last.
+    // If several charts have the same name, the file contains the last, so drop the earlier ones.
     let mut later = BTreeSet::new();
     pieces.reverse();
     pieces.retain(|piece| piece.kind != Kind::Chart || later.insert(piece.text.clone()));

@@ -16,7 +16,8 @@ use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::shell_words::{path_word, word};
 use crate::cli::{FINE, print, print_json, write_stderr};
 
-/// The default number of seeds. Each seed tries all failures at two sizes or more, so it is below that of a question.
+/// The default number of seeds. It is lower than for other questions, because each seed tries all failures at two sizes
+/// or more.
 const SEEDS: u64 = 3;
 
 /// What `--json` prints.
@@ -103,7 +104,7 @@ fn refuse_other_options(args: &WhatIfArgs) -> Result<(), CommandError> {
     Ok(())
 }
 
-/// Those of the search come before those of the cluster.
+/// The assumptions of the search, followed by those of the cluster.
 fn list_assumed(cluster: &Cluster, answer: &Shrinking, had_autoscaler: bool, of_patch: Option<String>) -> Vec<String> {
     let autoscaler = if had_autoscaler {
         "the cluster's autoscaler of nodes is turned off; a real one may add nodes again"

@@ -18,7 +18,8 @@ pub struct Figure {
     pub(crate) summary: Option<String>,
     /// Alternative text.
     pub(crate) text: String,
-    /// The one for all other screens is the last. Empty if the section gets no picture.
+    /// The figure for each size of screen. The last variant is for all other screens. Empty if the section gets no
+    /// picture.
     pub(crate) variants: Vec<Variant>,
 }
 

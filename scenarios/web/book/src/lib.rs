@@ -5,7 +5,7 @@
 //! * [`live`] – what a site needs besides to run its cluster in the browser.
 //! * [`deck`] – slides; [`markdown`] – a page for site generators.
 //! * [`findings`] – what went wrong in a lesson; [`review`] – all that the author should look at.
-//! * [`attempt`] – a run of a lesson, as evidence; [`draft`] – the rules that would mend it; [`earlier`] – what a
+//! * [`attempt`] – a run of a lesson, as evidence; [`draft`] – the rules that would fix it; [`earlier`] – what a
 //!   lesson needs from those before it; [`corrections`] – a patch for the lesson.
 //! * `sections` – the sections of a lesson and their times; [`figures`] – a chart for each; [`pictures`] – the author's
 //!   own pictures.

@@ -12,7 +12,7 @@ use wavetank_reports::pictures::Kind;
 
 use crate::links::address;
 
-/// Readers' pages do not need it, so it is not in the site's style sheet.
+/// Only the author's pages need these styles, so they are not in the site's style sheet.
 pub(crate) const STYLE: &str = include_str!("offers.css");
 /// Limit on the names of rows, and of events, below a picture.
 const LISTED: usize = 60;

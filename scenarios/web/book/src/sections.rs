@@ -17,7 +17,7 @@ pub(crate) struct Section<'a> {
     pub time: Option<Range<u64>>,
     /// In place of that, if it ran in a copy of the cluster: the number of the copy, and the time there.
     pub in_fork: Option<(usize, Range<u64>)>,
-    /// What is drawn for it besides the author's figures.
+    /// The picture that the section gets besides the author's figures.
     pub picture: PictureRule,
 }
 
@@ -69,7 +69,7 @@ fn choose_pictures(lesson: &Lesson, sections: &mut [Section<'_>]) {
     let is_illustrated = has_figure(&lesson.parts);
     let first_heading = lesson.parts.iter().find(|part| matches!(part, Part::Section { .. }));
     let has_title = matches!(first_heading, Some(Part::Section { level: 1, .. }));
-    // What stands below the title belongs to the set-up, if a heading follows.
+    // If a heading follows, the text between the title and that heading belongs to the set-up.
     let first_step = (sections.len() - 1).min(if has_title { 2 } else { 1 });
     for (place, section) in sections.iter_mut().enumerate() {
         let rule = lesson.pictures.get(place).and_then(|name| PictureRule::parse(name.as_deref()?));

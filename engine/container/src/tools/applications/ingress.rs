@@ -32,7 +32,7 @@ impl Server for Controller {
     }
 
     fn speaks_tls(&self, port: u16) -> Option<bool> {
-        // Its ports for HTTPS also take the requests of clients that know no scheme.
+        // The answer for the HTTPS ports is left open, because they also accept clients that name no scheme.
         matches!(port, 80 | 10_254).then_some(false)
     }
 

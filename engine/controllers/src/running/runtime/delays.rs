@@ -44,7 +44,7 @@ impl Runtime {
         }
     }
 
-    /// The same for the next round of a periodic timer.
+    /// Like `add_after`, for the next round of a periodic timer.
     pub(super) fn repeat_after(&mut self, key: Key, timer: Origin, delay: Duration, out: &mut Effects) {
         if delay == Duration::ZERO {
             return self.queue.add(key, timer.as_cause());

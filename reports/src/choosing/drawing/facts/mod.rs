@@ -190,8 +190,8 @@ impl Facts {
         self.workloads.iter().enumerate().filter(|(_, workload)| !workload.is_system())
     }
 
-    /// The workloads that colours by version tell something about: those with several versions in a period, or else
-    /// in the run. The pods of any other would pass for an old version, unless there is no other workload.
+    /// The workloads whose pods are coloured by version: those with several versions in the period, or else in the run.
+    /// The pods of any other workload would look like an old version, unless it is the only workload.
     pub fn find_versioned(&self, period: Period) -> BTreeSet<&Key> {
         let mixed = BTreeSet::from_iter(self.workloads.iter().filter(|it| it.is_mixed(period)).map(|it| &it.key));
         if !mixed.is_empty() {

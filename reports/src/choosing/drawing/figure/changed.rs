@@ -52,7 +52,7 @@ pub(super) fn choose_rows(catalogue: &Catalogue<'_>, room: Room) -> Vec<Rows> {
         }
     }
 
-    // Further rows must not flatten the plots.
+    // Reserve the full height of the chosen plots, so that further rows do not flatten them.
     let places = Vec::from_iter(selection.rows.keys().map(|(_, place)| *place));
     selection.left -=
         places.iter().map(|place| catalogue.row(*place).height() - selection.measure(*place)).sum::<f64>();
@@ -69,7 +69,7 @@ impl Selection<'_> {
     fn add_together(&mut self, names: &[String]) {
         let catalogue = self.catalogue;
         let mut places = Vec::from_iter(names.iter().filter_map(|name| catalogue.place_of(name)));
-        // A probe or a container stands below its pod.
+        // The row of a probe or a container appears below its pod's row, so add that row too.
         let pod = places.first().and_then(|place| catalogue.entries[*place].pod.as_ref());
         places.extend(pod.and_then(|pod| catalogue.place_of(&pod.path())));
         places.retain(|place| catalogue.has_content(*place) && !self.rows.contains_key(&self.find_key(*place)));

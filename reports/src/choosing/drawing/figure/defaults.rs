@@ -267,7 +267,8 @@ fn shrink(description: &mut Description, catalogue: &Catalogue<'_>, room: f64) {
     description.rows = Some(rows);
 }
 
-/// The first period that the subtitle states, between events of the figure where it has them.
+/// A bracket for the first period whose length the subtitle states. Its ends are events of the figure, if there are
+/// such events.
 fn measure_subtitle(catalogue: &Catalogue<'_>, summary: &Summary, description: &Description) -> Option<Bracket> {
     let shown = catalogue.choice.frame.shown;
     let (start, end) = summary.choose_for_subtitle().iter().find_map(Statement::find_measured)?;

@@ -162,7 +162,7 @@ impl Finder<'_> {
         Ok(self.find(text, period)?[0])
     }
 
-    /// The periods of a state in the figure; at least one. A state that has not ended has no length to state.
+    /// The periods of a state in the figure; at least one. A state that has not ended has no length, and is left out.
     pub fn find_ended(&self, state: &str) -> Result<Vec<Event>, FigureError> {
         let period = self.catalogue.choice.frame.shown;
         let mut events = self.find(state, period)?;

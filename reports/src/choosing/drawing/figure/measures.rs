@@ -13,7 +13,7 @@ enum Measure<'t> {
     /// Two events with ` to ` between them.
     TimeBetween(&'t str),
     TimeOf(&'t str),
-    /// Of one stream or workload, or else of all.
+    /// The lost requests of the named stream or workload, or else of all.
     LostRequests(Option<&'t str>),
     Restarts(Option<&'t str>),
     ReadyPods(Option<&'t str>),

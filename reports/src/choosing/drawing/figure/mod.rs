@@ -91,8 +91,8 @@ pub struct Preset {
     pub bands: Vec<Band>,
     /// Whether the figure becomes as high as necessary.
     pub is_unbounded: bool,
-    /// Whether the figure has the default rows and those of the components that handle pods. `rows` are then
-    /// drawn on request.
+    /// Whether the figure has the default rows, and the rows of the components that handle pods. `rows` are then drawn
+    /// only on request.
     #[doc(hidden)]
     pub has_default_rows: bool,
 }

@@ -100,7 +100,7 @@ impl<'a> Catalogue<'a> {
         self.paths.iter().position(|other| other == path)
     }
 
-    /// Those that are searched for a name or an event.
+    /// The indices of the rows that are searched for a name or an event. The rows of repeated commands are left out.
     pub fn places(&self) -> std::ops::Range<usize> {
         self.outputs..self.entries.len()
     }

@@ -51,7 +51,7 @@ impl<'a> View<'a> {
         let narrow = view.clone();
         let mut fewest = view.lacks(&description, letters);
         for period in [(start, last), (first, end), (first, last)] {
-            // The panels of a kind have values only in its time.
+            // Do not widen the time range of a kind with panels, because the panels have values only within that range.
             if fewest == 0 || run.extras.preset.is_some() && !run.extras.panels.is_empty() {
                 break;
             }
@@ -89,7 +89,7 @@ impl<'a> View<'a> {
         let catalogue = Catalogue::new(self.run, &choice, description);
         let section = Section::of(&catalogue, description);
 
-        // With a kind, an empty row says that its component did nothing in the time of the kind.
+        // With a kind, an empty row is not missing: it shows that its component did nothing in that time.
         if self.run.extras.preset.is_some() {
             return section.missing.len();
         }

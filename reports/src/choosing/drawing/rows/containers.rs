@@ -116,7 +116,7 @@ pub(super) fn probe(facts: &Facts, pods: &[&Pod], probe: Probe) -> Lane {
             for (period, passes) in container.runs.iter().flat_map(|run| run.verdicts(probe)) {
                 match (probe, passes) {
                     (Probe::Startup, true) => moments.push(moment(period.0, &["passes"])),
-                    // The kubelet's verdict outlasts failed checks below the threshold.
+                    // The kubelet still counts the probe as passed while the failures are below the threshold.
                     (_, true) => bars.push(Bar::thin(period, "passes, or too few failures")),
                     (Probe::Readiness, false) => {
                         let bar = Bar::new(period, Tone::NotReady, "not ready");
@@ -145,7 +145,8 @@ pub(super) fn probe(facts: &Facts, pods: &[&Pod], probe: Probe) -> Lane {
     lane_of(bars, moments)
 }
 
-/// The trace has no single passes. But a check is due one period after a failure, and its failure would be recorded.
+/// The passed checks that end a series of failures. The trace does not record passes. But a check is due one period
+/// after a failure, so it has passed if no failure is recorded then.
 fn list_resets(run: &Run, probe: Probe, settings: &ProbeSettings, checks: &[u64], end: u64) -> Vec<u64> {
     let end = run.grace.map_or(end, |(at, _)| at).min(run.period.1);
     let checks = Vec::from_iter(checks.iter().copied().filter(|at| within(*at, (run.period.0, end))));

@@ -28,7 +28,7 @@ pub(in crate::choosing::drawing) fn name_holder(facts: &Facts, hold: &Hold) -> S
     if hold.part.is_empty() { users } else { format!("{users} ({})", hold.part) }
 }
 
-/// A claim that no pod has reserved stands for itself.
+/// Names the pods that hold a device, or the claim itself if it is reserved for no pod.
 fn name_users(facts: &Facts, hold: &Hold) -> String {
     let all = facts.workloads.iter().flat_map(|workload| workload.pods.iter().map(move |pod| (workload, pod)));
     let name = |key: &objects::Key| match all.clone().find(|(_, pod)| pod.key == *key) {

@@ -298,7 +298,7 @@ fn order(agent: Agent) -> u64 {
     }
 }
 
-/// The components that a fault has struck, their peers, and the others that something has happened to.
+/// Three lists: the components that a fault has hit, their other replicas, and the other components with an incident.
 pub(super) fn list_struck(choice: &Choice<'_>) -> [Vec<String>; 3] {
     let Choice { facts, frame, .. } = choice;
     let faults = || facts.outages.iter().filter(|outage| outage.injected && overlap(outage.period, frame.own));

@@ -89,7 +89,7 @@ fn above_pods<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
 pub(super) fn list_changed(choice: &Choice<'_>) -> Vec<Vec<String>> {
     let mut kinds = vec![lanes::list_clients(choice)];
     kinds.extend(lanes::list_struck(choice));
-    // Streams are there to be compared, so each is a kind of its own.
+    // Give each stream its own turn among the kinds of rows, because readers want to compare the streams.
     kinds.extend(requests::list_streams(choice).into_iter().map(|name| vec![name]));
     kinds.extend([plots::list_inputs(choice), machines::list_changed(choice), objects::list_changed(choice)]);
     kinds

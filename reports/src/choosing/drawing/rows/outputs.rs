@@ -16,12 +16,12 @@ pub(in crate::choosing::drawing) fn list_entries<'a>(choice: &'a Choice<'a>) -> 
     commands.map(|it| Entry::new(format!("{OUTPUT_OF}{}", it.line), move || draw_row(choice, it))).collect()
 }
 
-/// Like a field below its object, the row stands below the command line, which is too long for the names of rows.
+/// The command line is too long for the name of a row. So the row appears below it, as a field does below its object.
 fn draw_row(choice: &Choice<'_>, command: &RepeatedCommand) -> Row {
     let end = choice.facts.end;
     let known = command.missing_from.unwrap_or(end);
     let mut bars = Vec::from_iter(periods(&command.outputs, known).map(|(period, output)| draw_bar(period, output)));
-    // A wait ends with the output that it waits for, so that bar is too short for its label.
+    // A wait ends as soon as the awaited output appears, so the last bar is often too short for its label.
     if let [_, .., last] = &mut bars[..]
         && lacks_room(choice, last)
     {

@@ -29,7 +29,7 @@ struct Shown<'a> {
     workload: &'a Workload,
     pods: Vec<&'a Pod>,
     has_changed: bool,
-    /// Pods of one name share a row.
+    /// The number of different pod names. Pods with the same name share a row.
     names: usize,
 }
 
@@ -71,7 +71,7 @@ impl<'a> Pods<'a> {
         self.shown.iter().filter(|shown| shown.has_changed).map(Shown::measure_least).sum()
     }
 
-    /// Whether exactly one workload has a rollout. The versions of two would share their colours.
+    /// Whether exactly one workload has a rollout. With two rollouts, their versions would share the same colours.
     pub fn has_two_versions(&self) -> bool {
         let mixed = Vec::from_iter(self.shown.iter().filter(|it| it.workload.is_mixed(self.choice.frame.own)));
         matches!(mixed[..], [only] if find_new_version(&only.pods).is_some())

@@ -59,7 +59,7 @@ fn count_losses(facts: &Facts, stream: &Traffic, period: Period) -> Option<State
 
 pub(super) fn name_loss(cause: LossCause) -> String {
     match cause {
-        // The Service itself may have endpoints that the rules of a node lack.
+        // Name the proxy, because the Service may have endpoints that the rules of a node still lack.
         LossCause::NoEndpoints => "the proxy knows no ready endpoint".to_owned(),
         other => other.to_string(),
     }

@@ -34,11 +34,11 @@ const SUBTITLE_LENGTH: usize = 125;
 #[derive(Default)]
 pub(super) struct Summary {
     pub statements: Vec<Statement>,
-    /// The troubles among them.
+    /// The troubles that `statements` describe.
     troubles: Vec<Trouble>,
-    /// Those statements that only repeat a fault of the script.
+    /// The statements that only repeat a fault of the script.
     faults: Vec<Statement>,
-    /// Those that count lost requests.
+    /// The statements that count lost requests.
     losses: Vec<Statement>,
 }
 
@@ -72,7 +72,8 @@ impl Summary {
         let mut chosen = Vec::new();
         let mut length = 0;
         let others = self.statements.iter().filter(|it| !self.faults.contains(it) && !self.losses.contains(it));
-        // The reasons of one stream would leave no room for the count of the next.
+        // With several streams, omit the reasons: those of the first stream would leave no room for the count of the
+        // next.
         let losses =
             self.losses.iter().map(|loss| if self.losses.len() > 1 { loss.omit_detail() } else { loss.clone() });
         for statement in losses.chain(others.cloned()) {
@@ -81,7 +82,7 @@ impl Summary {
                 chosen.push(statement);
                 length += own;
             } else {
-                // Short good news must not take the place of long bad news.
+                // Stop here, so that a short harmless statement does not replace a long important one.
                 break;
             }
         }
@@ -92,7 +93,8 @@ impl Summary {
         shorten_pods(&Vec::from_iter(self.choose_for_subtitle().iter().map(ToString::to_string)).join(" · "))
     }
 
-    /// Each sort of subject gets its statements, because an effect often lasts longer than the outage below it.
+    /// Adds statements for each sort of subject, such as nodes or components. An effect often lasts longer than the
+    /// outage that caused it, and must not crowd that outage out.
     fn add_troubles(&mut self, troubles: &[&Trouble], rest: &str) {
         let mut seen = Vec::new();
         let mut others = 0;
@@ -129,7 +131,8 @@ fn choose_troubles(facts: &Facts, period: Period) -> Vec<Trouble> {
             trouble.measure_length() >= SECOND || lost.iter().any(|it| overlap(*it, trouble.stay.period));
         !trouble.stay.has_ended || trouble.about != About::Fault && is_noticeable
     });
-    // Of the lasting troubles of a subject, the state decides, because they are sides of one incident.
+    // Sort ended troubles by length. Sort lasting troubles by state, because those of one subject belong to one
+    // incident.
     troubles.shared_sort_by_key(|trouble| match trouble.stay.has_ended {
         true => (true, Reverse(trouble.measure_length()), trouble.state),
         false => (false, Reverse(0), trouble.state),

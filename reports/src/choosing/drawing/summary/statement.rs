@@ -20,7 +20,7 @@ pub(crate) struct Stay {
     pub subject: String,
     pub state: String,
     pub period: Period,
-    /// If not, the period ends with the time that is looked at, and its length is not stated.
+    /// If false, the period is cut off at the end of the summarized time, and its length is not stated.
     pub has_ended: bool,
     pub detail: Option<String>,
 }

@@ -29,7 +29,7 @@ pub(crate) enum About {
     Command,
 }
 
-/// Of two troubles of one subject, the earlier state says more.
+/// If a subject has two troubles, the state that is declared earlier here is the more informative.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum TroubleState {
     Full,

@@ -108,7 +108,8 @@ impl Reader<'_> {
             let component = &facts.components[outage.component];
             let Part::Process(agent) = component.part else { continue };
             exits.push((agent, outage));
-            // A full trace has the whole time without a leader, of which the restart is only a part.
+            // Skip an exit after a lost lease if the trace is full. That trace has the whole time without a leader,
+            // which includes the restart.
             let is_told_by_lease = outage.lost_lease && facts.has_full_trace;
             if !outage.injected && !is_told_by_lease {
                 let trouble = self.add(About::Component(agent), &component.name, TroubleState::Down, outage.period);

@@ -58,9 +58,11 @@ pub struct Log<'a> {
     etcd_alarm: Option<u64>,
     /// For each scan of the cluster autoscaler or Karpenter that orders nodes, a pod that needs them.
     pub(super) orders: BTreeMap<Place, u32>,
-    /// For each decision of a pod autoscaler that a stabilization window has held back, the first check that said so.
+    /// For each decision of a pod autoscaler that a stabilization window has delayed: the first check that was held
+    /// back.
     pub(super) stabilized: BTreeMap<Place, Place>,
-    /// In older traces: for each end of a pull whose cause is another pod's pull, the step of its own pod before it.
+    /// For older traces, in which a queued pull has another pod's pull as its cause: maps the end of the pull to the
+    /// previous step of its own pod.
     pub(super) queued_pulls: BTreeMap<Place, Place>,
     /// For each request, the admission webhooks that were called.
     pub(super) webhooks: BTreeMap<Place, Vec<Arc<str>>>,
@@ -90,7 +92,7 @@ pub(super) struct Entry {
     pub at: i64,
     /// The cause's position, if the log has it.
     pub cause: Option<u32>,
-    /// Why it has no cause; older traces do not say.
+    /// Why the record has no cause. Older traces do not record this.
     pub origin: Option<Origin>,
     /// The reconcile, command or other beginning that this record belongs to.
     pub task: u32,

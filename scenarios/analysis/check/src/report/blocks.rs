@@ -38,7 +38,7 @@ pub(super) struct Section {
     pub urgency: Urgency,
     /// Number of entries that a reader gets at first.
     pub first: usize,
-    /// Number of entries that a full screen keeps.
+    /// Number of entries that are kept even if the screen is full.
     pub least: usize,
     /// Number of entries in `--details`, if a screen sums up some of them elsewhere.
     pub in_details: usize,

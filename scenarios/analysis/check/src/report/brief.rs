@@ -29,7 +29,8 @@ pub(super) fn list_causes(check: &Check) -> Vec<Item> {
     for first in find_leading_entry(check).into_iter().chain(observed) {
         let Some(own) = by_name.remove(first.name) else { continue };
         let mut item = describe_cause(check, &own);
-        // The headline has named a controller, and the lines are better spent on what users notice.
+        // Keep this cause short: the headline has already named a controller, and causes that users notice need the
+        // lines.
         if first.is_lone_controller() && !by_name.is_empty() {
             item.lines.clear();
             item.fixes.clear();
@@ -83,7 +84,8 @@ fn describe_example(check: &Check, entry: &Entry) -> String {
         return format!("{place}in `{question}`, {}", text.as_ref().unwrap_or(&entry.text));
     }
 
-    // The question says what has taken the pods away, and the title what the workload lacks.
+    // Add only why the outage lasts. The question already says what removed the pods, and the title what the workload
+    // lacks.
     let why = explain_outage(finding).map(|reason| format!(": {reason}"));
     format!("{place}in `{question}`, {} goes down{}", entry.who, String::from_iter(why))
 }

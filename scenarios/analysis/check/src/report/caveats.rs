@@ -112,7 +112,7 @@ pub(super) fn group_assumptions(check: &Check) -> Vec<Group> {
     groups.into_iter().filter(|(_, lines, _)| !lines.is_empty()).map(describe).collect()
 }
 
-/// The same as one list, which begins with what wavetank has assumed about the cluster.
+/// All assumptions as one list, which begins with those about the cluster.
 pub(super) fn list_assumptions(check: &Check) -> Vec<String> {
     let assumed = &check.assumed;
     let lines = assumed.of_cluster.iter().chain(&assumed.of_requests).chain(&assumed.of_short_cuts);

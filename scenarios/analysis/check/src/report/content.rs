@@ -56,7 +56,8 @@ pub(super) fn compose(review: &Review, medium: Medium, charts: Vec<Charts>) -> V
     blocks
 }
 
-/// The environment with the worst result. The other media have the rest of each list.
+/// The report for a terminal. It shows the environment with the worst result, and only the start of each list. The
+/// other formats have the rest.
 fn compose_screen(review: &Review) -> Vec<Block> {
     use Content::{Groups, Items, Lines, Table};
     use Urgency::{Answer, Caveat};
@@ -144,7 +145,8 @@ fn compose_brief(review: &Review, medium: Medium) -> Vec<Block> {
     blocks
 }
 
-/// The other environments with a finding of their own. Their table is enough for what the same lines do elsewhere.
+/// The other environments that have a finding of their own. If the same lines are to blame as in the worst environment,
+/// the table of environments is enough.
 fn list_otherwise_harmed(review: &Review) -> Vec<&Check> {
     let shown = list_blamed_lines(&review.worst);
     let mut harmed = Vec::new();

@@ -20,7 +20,7 @@ pub(super) struct Worst<'a> {
     findings: BTreeMap<(&'a Subject, Kind), &'a Finding>,
     tested: BTreeMap<Kind, BTreeSet<&'a Subject>>,
     unanswered: BTreeSet<Kind>,
-    /// Their init containers may really wait for a Service that is down too.
+    /// The workloads whose real init containers may wait for a Service that is down too.
     waiting: BTreeSet<(&'a Subject, Kind)>,
 }
 
@@ -75,7 +75,8 @@ impl<'a> Worst<'a> {
         Cell::shaded(word, Shade::Fine)
     }
 
-    /// The same, but without a claim about requests that fail before any failure. The row may be named after `service`.
+    /// Like `to_cell`, but makes no claim about requests that already fail before any failure. The row may be named
+    /// after `service`.
     pub fn to_checked_cell(&self, who: &Subject, service: Option<&Subject>, kind: Kind, breakage: &Breakage) -> Cell {
         let cell = self.to_cell(who, kind);
         let effect = self.find(who, kind).map(|finding| &finding.effect);

@@ -9,7 +9,7 @@ use super::terminal::write_screen;
 const CLOSING: usize = 3;
 /// Limits on a table before the findings. A terminal shows it while the remedies are still being tried. [lines]
 const MAX_TABLE: usize = 11;
-/// What a table leaves for the lists after it, however long the beginning is. [lines]
+/// The lines that a table leaves for the lists after it, however long the report's beginning is.
 const MIN_LISTS: usize = 13;
 /// What the lists need for one cause with its advice and its remedy, a remark, and an assumption. [lines]
 const USUAL_LISTS: usize = 20;
@@ -48,8 +48,8 @@ pub(super) fn fit_sections(beginning: Vec<Block>, mut sections: Vec<Section>) ->
     blocks
 }
 
-/// The further causes of outages get their lines before the table, whose further rows often repeat one cause. Only
-/// their titles are measured, because those do not depend on remedies. [lines]
+/// The lines that the table may use. Further causes of outages get their lines first, because further rows of the table
+/// often repeat one cause. Only the titles of the causes are measured, because titles do not depend on remedies.
 fn find_room_for_table(sections: &[Section], room: usize) -> usize {
     let mut titles = Vec::new();
     for section in sections {
@@ -119,8 +119,8 @@ fn keep_only_titles(sections: &mut [Section], whole: usize) -> bool {
     false
 }
 
-/// Its heading stays, with the number of its entries. Only then does the first finding lose its last lines, and after
-/// that the causes of outages that no screen could hold.
+/// Drops the entries of the last list, and keeps its heading with their number. When no list is left to shorten, the
+/// first finding loses its last lines. The causes of outages are dropped last.
 fn leave_out_last_answer(sections: &mut [Section]) -> bool {
     let mut lists = sections.iter_mut().filter(|section| !matches!(section.content, Content::Table(_)));
     let Some(leading) = lists.next() else { return false };

@@ -19,7 +19,8 @@ use crate::plan::Kind;
 /// Two times differ by chance unless they differ by both this time [s] and this share of the longer one.
 const CLEAR_SECONDS: f64 = 15.0;
 const CLEAR_SHARE: f64 = 0.1;
-/// The same for two shares of lost requests, which must also last `CLEAR_SECONDS`. [percentage points]
+/// Two shares of lost requests differ by chance unless they differ by this much, and last `CLEAR_SECONDS`.
+/// [percentage points]
 const CLEAR_POINTS: u8 = 10;
 
 pub(super) struct Sides<'a> {
@@ -30,7 +31,7 @@ pub(super) struct Sides<'a> {
     /// The changed workloads with a clearly smaller time or share, each with the kinds of failures that show it.
     pub smaller: BTreeMap<&'a Subject, BTreeSet<Kind>>,
     pub greater: BTreeMap<&'a Subject, BTreeSet<Kind>>,
-    /// Those of them for which a time differs, and in which direction.
+    /// The workloads of `smaller` and `greater` for which a time differs, each with the direction.
     timed: BTreeSet<(&'a Subject, Ordering)>,
 }
 
@@ -44,7 +45,8 @@ impl<'a> Sides<'a> {
         let mut greater = smaller.clone();
         let mut timed = BTreeSet::new();
         for who in &check.touched.workloads {
-            // The other trials look only for an outage, and their times are those of their own steps.
+            // Of the trials, compare only the rollout. The others only look for an outage, and their times depend on
+            // their own steps.
             for kind in Kind::ALL.into_iter().chain([Kind::Rollout]).filter(|kind| !listed.contains(&(who, *kind))) {
                 let Some((old, new)) = before.find(who, kind).zip(after.find(who, kind)) else { continue };
                 let by_time = compare_times(new, old);
@@ -98,7 +100,8 @@ impl<'a> Sides<'a> {
             let mut lines = Vec::new();
             for one in own {
                 let improved = Vec::from_iter(one.kinds.iter().filter(has_improved));
-                // The example may be from a failure that is left out.
+                // Show the example only if all kinds have improved. Otherwise it may come from a failure that is not
+                // listed.
                 if improved.len() == one.kinds.len() {
                     lines.push(format!("before, {}; {}: {}", one.cause, one.question, what(&one.finding)));
                 } else {
@@ -209,7 +212,7 @@ fn compare_times(new: &Finding, old: &Finding) -> Ordering {
         return rank_end(new).cmp(&rank_end(old));
     }
 
-    // A time counts by the share of the requests that fail in it.
+    // Weight a time by the share of the requests that fail during it.
     let share = f64::from(if new_time > old_time { new_percent } else { old_percent }) / 100.0;
     let compare = |new: f64, old: f64| {
         let difference = (new - old).abs();

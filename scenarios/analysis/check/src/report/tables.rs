@@ -25,14 +25,14 @@ pub(super) fn tabulate_harm(check: &Check) -> Table {
     tabulate_entries(check, &entries, &list_row_entries(check, &entries))
 }
 
-/// The same rows for a screen, whose list of causes has the reasons, and the number of the rows that are worth its
-/// room. It has one line for all that rests on assumed programs.
+/// Like `tabulate_harm`, for a screen. It omits the reasons, which the list of causes has, and uses one line for
+/// everything that rests on assumed programs. Also returns the number of rows that are worth showing.
 pub(super) fn tabulate_main_harm(check: &Check) -> (Table, usize) {
     let entries = list_tabulated(check);
     let firsts = list_row_entries(check, &entries);
     let mut table = tabulate_entries(check, &entries, &firsts);
 
-    // The list of causes also has what only these trials show.
+    // Drop the columns of the worst-case trials, because the list of causes has their findings too.
     let leading = headline::find_leading_entry(check).and_then(|entry| entry.kinds.first());
     let unfavourable = [Kind::MassDrain, Kind::Crowding].into_iter().filter(|kind| Some(kind) != leading);
     for name in unfavourable.map(name_column).chain([WHY]) {
@@ -49,7 +49,7 @@ pub(super) fn tabulate_main_harm(check: &Check) -> (Table, usize) {
     let mut shown = Vec::new();
     let mut others = Vec::new();
     for (first, row) in firsts.iter().zip(table.rows) {
-        // The further rows have only the losses that no manifest can prevent.
+        // A row without a finding has only losses that no manifest can prevent. Show it only in a short table.
         let has_finding = !first.rests_on_assumed_program() && !first.is_unavoidable();
         let is_wanted = has_finding || shown.len() < FEW_ROWS && observed.contains(&first.who);
         // The workloads behind one Service often fare alike.
@@ -102,7 +102,7 @@ fn tabulate_entries<'a>(check: &'a Check, entries: &[&'a Entry], firsts: &[&'a E
     let has_column = |kind: &Kind| is_usual(*kind) || entries.iter().any(|entry| entry.kinds.contains(kind));
     let kinds = Vec::from_iter(words::every_kind().filter(has_column));
     let worst = Worst::of(&check.survey);
-    // An outage beside lost data, a blocked drain and a lost node have other causes than the cells beside them.
+    // One row can have several causes: an outage beside lost data, a blocked drain and a lost node each have their own.
     let mut further = BTreeMap::<&Subject, Vec<&str>>::new();
     let is_outage = |entry: &Entry| entry.level == Some(Level::Outage) && !entry.loses_data();
     for is_wanted in [is_outage, |entry: &Entry| entry.level == Some(Level::Blocked), Entry::is_unavoidable] {
@@ -138,7 +138,7 @@ fn tabulate_entries<'a>(check: &'a Check, entries: &[&'a Entry], firsts: &[&'a E
 
 /// `Remedy: 2 replicas instead of 1 (web.yaml:5)`
 fn summarize_remedy(entry: &Entry, has_other_causes: bool) -> String {
-    // A preStop hook does nothing for the cell of a lost node in the same row.
+    // Say which failures the remedy is for. For example, a preStop hook does not help with a lost node in the same row.
     let scope = if has_other_causes { format!(" for {}", words::nouns(&entry.kinds)) } else { String::new() };
     let remedy = match (&entry.remedy[..], entry.advice.first()) {
         ([], None) => None,

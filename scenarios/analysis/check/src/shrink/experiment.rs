@@ -25,7 +25,8 @@ use crate::survey::{CheckError, Survey, Task, Tried};
 /// Number of nodes that a sample loses and drains.
 const SAMPLED_NODES: usize = 3;
 
-/// Which failures are tried. What fails a sample fails them all, so only a size that passes needs more runs.
+/// Which failures are tried. A size that fails the sample also fails the full set, so only a size that passes needs
+/// more runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Depth {
@@ -42,7 +43,7 @@ pub(super) struct Experiment<'a> {
     nodes: Nodes,
     /// The single failures of that cluster.
     failures: Vec<Task>,
-    /// What they do at today's size. They are tried once a smaller size has something to compare.
+    /// The results of those failures at today's size. They are computed when a smaller size first needs the comparison.
     known: Option<Survey>,
     /// The verdict on that cluster if it is left alone.
     pub idle: Verdict,
@@ -185,7 +186,7 @@ fn make_side<'a>(survey: &'a Survey, fork: &'a Fork) -> Side<'a> {
     Side::new(survey, fork, BTreeMap::new())
 }
 
-/// Those of the running cluster, since a patch may have added some.
+/// Reads the nodes from the running cluster, since a patch may have added some.
 fn list_ready_nodes(session: &Session) -> Nodes {
     let objects = session.world().objects(objects::Kind::Node);
     let ready = objects.iter().filter_map(|object| object.as_node()).filter(|node| node.ready());

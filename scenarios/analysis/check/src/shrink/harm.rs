@@ -33,7 +33,7 @@ pub(super) enum Failure {
 pub(super) struct Harm {
     pub failure: Failure,
     pub finding: Recurring,
-    /// A workload that would be down if it lacked the room in place of the finding's workload.
+    /// Another workload that competes for the same room, and that would be down if it lost the race.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rival: Option<Subject>,
 }
@@ -61,7 +61,7 @@ impl Harm {
         Harm { failure, finding: found.recurring.clone(), rival: None }
     }
 
-    /// The workload that the harm is about. In a race, the finding only shows that room is short.
+    /// The workload that is harmed. In a race this is the rival, because the finding only shows that room is short.
     pub fn name_subject(&self) -> &Subject {
         self.rival.as_ref().unwrap_or(&self.finding.worst.who)
     }
@@ -109,7 +109,8 @@ impl Harms {
             let is_known = today.shows(who, found, smaller) || today.find_replaced(who, found, smaller).is_some();
             let is_new_shortage = waits_for_node(finding) && !waits_today(found, today);
 
-            // A workload that moves to another node today is worse off if it has to wait for the lost one.
+            // For example, a workload that moves to another node today is worse off if it now has to wait for the lost
+            // node.
             let list = if finding.level >= Level::Blocked && !is_known || is_outage && is_new_shortage {
                 // Room is what a smaller pool takes away, so a lack of it counts even if only some seeds show it.
                 let is_certain = finding.until_end || finding.lacks_node() || competes_for_room(finding);
@@ -129,8 +130,8 @@ impl Harms {
         Ok(())
     }
 
-    /// Rules out a size at which a race decides whether a workload gets room. That today's pool is short too excuses
-    /// nothing, since each node less makes the odds worse.
+    /// Rules out a size at which a race decides whether a workload gets room. This holds even if today's pool is short
+    /// of room too, because each removed node makes the odds worse.
     pub fn add_races(&mut self, today: &Side<'_>, smaller: &Side<'_>, pool: &Pool) {
         let session = smaller.fork.session();
         let pods = BTreeMap::from_iter(session.followed_pods());
@@ -142,7 +143,7 @@ impl Harms {
         }
     }
 
-    /// Adds those of another seed.
+    /// Adds the harms of another seed.
     pub fn add(&mut self, other: Harms) {
         self.ruling_out.extend(other.ruling_out);
         self.during_removal.extend(other.during_removal);

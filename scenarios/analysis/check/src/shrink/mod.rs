@@ -93,7 +93,7 @@ pub enum Conclusion {
 #[derive(Serialize)]
 struct Limit {
     nodes: usize,
-    /// The node that this size lacks too.
+    /// The node that would have to be removed next.
     without: String,
     /// The clearest first; never empty.
     harms: Vec<Harm>,
@@ -107,7 +107,7 @@ struct Remaining {
     /// Pods that find no node after a failure, and find one today.
     new_shortages: Vec<Harm>,
     outages_as_today: Vec<Harm>,
-    /// Those that would rule the size out, if the team did not accept them.
+    /// The harms that would rule the size out if the team had not accepted them.
     accepted: Vec<Harm>,
 }
 

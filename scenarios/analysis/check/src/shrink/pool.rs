@@ -47,11 +47,11 @@ impl Selection {
 }
 
 pub(super) struct Pool {
-    /// The first goes first. Each size therefore has all nodes of the smaller ones.
+    /// The nodes in the order of their removal. Each size therefore has all nodes of the smaller sizes.
     pub nodes: Vec<Node>,
     /// The selected nodes that are not ready. A drain would wait for their pods in vain.
     pub left_out: Vec<String>,
-    /// Those that have a pod on the nodes, with any seed.
+    /// The workloads that have a pod on these nodes, with any seed.
     pub workloads: BTreeSet<Subject>,
 }
 

@@ -22,7 +22,7 @@ pub struct Context<'a> {
     pub cost: Option<&'a Cost>,
     /// The plain question that removes the same nodes.
     pub command: Option<&'a str>,
-    /// For manifests: where the nodes come from. They may not be the user's, so this leads the rows.
+    /// For manifests: where the nodes come from. The nodes may be made up, so this is the first row.
     pub origin: Option<&'a str>,
     pub assumed: &'a [String],
     /// Whether nothing is left out.
@@ -194,7 +194,7 @@ fn find_reason(harm: &Harm) -> Option<&Reason> {
     }
 }
 
-/// With its main reason.
+/// Describes a harm, with its main reason.
 fn describe_harm(harm: &Harm) -> String {
     match find_reason(harm) {
         Some(reason) => format!("{}: {}", describe_effect(harm), brief(reason)),
@@ -255,7 +255,7 @@ impl Screen {
         }
     }
 
-    /// As many as the screen has room for.
+    /// Adds as many assumptions as the screen has room for.
     fn add_assumed(&mut self, assumed: &[String]) {
         if self.lines.last().is_some_and(|line| !line.is_empty()) {
             self.lines.push(String::new());

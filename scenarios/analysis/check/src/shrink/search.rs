@@ -74,7 +74,7 @@ impl<'a> Search<'a> {
         self.harms.remove(&size)
     }
 
-    /// Those of all runs so far.
+    /// The assumptions of all runs so far.
     pub fn list_assumptions(&self) -> Assumptions {
         self.experiments.iter().flat_map(|one| one.notes.assumptions.all()).cloned().collect()
     }
@@ -83,7 +83,8 @@ impl<'a> Search<'a> {
         self.experiments.iter().flat_map(|one| &one.notes.warnings).cloned().collect()
     }
 
-    /// The size below `low` has failed, if there is one. Today's size passes, since it is what the others must match.
+    /// Finds the smallest size from `low` on that passes. The size below `low`, if any, has failed. Today's size passes
+    /// by definition, because the other sizes are compared with it.
     fn bisect(&mut self, mut low: usize, depth: Depth) -> Result<usize, CheckError> {
         let mut high = self.pool.size();
         while low < high {

@@ -70,7 +70,7 @@ impl Remedies {
         self.write(maximum, usize::MAX, |prefix, text| format!("{prefix}{text}\n"))
     }
 
-    /// The same with wrapped lines, and with as many changes and as much advice as fit into `room` lines.
+    /// Like `text`, with wrapped lines, and with as many changes and as much advice as fit into `room` lines.
     #[doc(hidden)]
     pub fn fit_text(&self, room: usize) -> String {
         let mut text = String::new();
@@ -125,7 +125,8 @@ impl Remedies {
     }
 }
 
-/// Each line of a comment is a comment again, so that users can paste it together with the commands.
+/// Wraps a sentence. Each line of a wrapped comment starts as a comment, so that users can paste it together with the
+/// commands.
 fn wrap_sentence(prefix: &str, text: &str) -> String {
     if prefix != COMMENT {
         return wrap_paragraph(prefix, text, prefix.len() + 2);

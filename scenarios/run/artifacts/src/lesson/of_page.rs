@@ -107,7 +107,8 @@ pub(super) fn parts(run: &Run, page: &PageRun, file: &str) -> Vec<Part> {
     building.finish()
 }
 
-/// Whether a line is part of a directive with statements. The figure of a rule has the last line of its section.
+/// Whether a line is part of a directive with statements. A figure that a rule draws is not: it has the last line of
+/// its section.
 fn is_in_script(page: &Page, line: usize) -> bool {
     page.directives().any(|(first, directive)| {
         matches!(directive, page::Directive::Script(text) if (first..first + text.lines().count()).contains(&line))

@@ -34,7 +34,7 @@ pub(super) fn parts(items: Vec<Item>, title: &str, describes: &dyn Fn(&str) -> O
             },
             Kind::Chart => {
                 let text = describes(&piece.text).unwrap_or_else(|| markdown::named(&piece.text));
-                // Of charts with one name, the file has the last.
+                // If several charts have the same name, the file contains the last, so drop the earlier ones.
                 if !drawn.insert(piece.text.clone()) {
                     parts.retain(|part| !matches!(part, Part::Chart { path, .. } if *path == piece.text));
                 }

@@ -45,7 +45,7 @@ pub(super) fn list_pictures(page: &Page) -> Vec<Option<String>> {
     let ends = starts.iter().skip(1).copied().chain([usize::MAX]);
     let name_picture = |(start, end): (&usize, usize)| match page.plan.find_picture(&(*start..end))? {
         RulePicture::Named(name) => Some(name.clone()),
-        // The run has drawn it, and the lesson has it among its parts.
+        // The run has already drawn this figure, and it is among the lesson's parts.
         RulePicture::Described(_) => Some("none".to_owned()),
     };
     starts.iter().zip(ends).map(name_picture).collect()

@@ -131,7 +131,7 @@ fn record_printed(generated: &mut Generated, command: &str, output: &str) {
             generated.add_value(time.as_str(), Form::Duration);
         }
     }
-    // An error has blanks, and a short value may also be one of the user's.
+    // Do not mask an error, which has blanks, or a short value, which the user may have written too.
     let value = output.trim_end();
     if command_line::prints_only_random(command) && value.len() >= 8 && !value.contains(' ') {
         generated.add_value(value, Form::Id);

@@ -42,7 +42,8 @@ fn divide(run: &Run, options: &Options, attempts: &BTreeMap<usize, Attempted>) -
         }
         let (entry, original) = origins.entry(run, &part.item);
         if !part.is_in_copy {
-            // The number of attempts must move no border.
+            // Count every attempt of a poll as a wait, so that the number of attempts does not change where steps
+            // begin.
             division.advance(if attempt.is_some() { Effect::Waits } else { effect(&entry) }, part.began, part.ended);
         }
         let step = division.current();

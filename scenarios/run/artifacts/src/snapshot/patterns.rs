@@ -21,7 +21,7 @@ static VALUE: LazyLock<Regex> = LazyLock::new(|| {
 
 pub(super) struct Patterns<'a> {
     lines: BTreeSet<&'a str>,
-    /// Those with a wildcard, the most exact one first.
+    /// The stored lines that have a wildcard, the most exact line first.
     wildcards: Vec<&'a str>,
     /// Version 3 has masked by shape, so one `…` may cover a written word together with a generated one.
     is_of_version_3: bool,

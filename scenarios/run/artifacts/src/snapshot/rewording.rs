@@ -10,7 +10,7 @@ use super::patterns::Patterns;
 use super::step::{Entry, Original, Step};
 use super::{Command, braces, columns};
 
-/// The steps of the run as they are compared. They have the outputs that the stored ones have, and no others.
+/// The steps of the run in the form in which they are compared. They have an output only where the stored step has one.
 pub(super) fn reword(before: &[Step], now: &[Step]) -> Vec<Step> {
     let is_old = before.iter().any(|step| step.is_of_version_3);
     let mut steps = now.to_vec();
@@ -50,7 +50,8 @@ pub(super) fn keep_outputs(before: &[Step], now: &mut [Step]) {
     }
 }
 
-/// The same for versions 1 and 2, whose commands have other masks. `before` and `commands` are in that form.
+/// Like `keep_outputs`, for versions 1 and 2, whose commands have other masks. `before` and `commands` are in that
+/// form.
 pub(super) fn keep_outputs_of_commands(before: &[Command], commands: &[Command], now: &mut [Step]) {
     let stored = BTreeSet::from_iter(before.iter().map(|command| &command.line));
     for step in now {
@@ -140,7 +141,8 @@ fn reword_lines(
         return own;
     }
 
-    // A digest is no pattern, so it is that of the lines with the masks of the stored version.
+    // A digest cannot be matched as a pattern, so use the digest that was computed with the masks of the stored
+    // version.
     let digest = if is_old { original.old_digest.as_ref() } else { own.last() };
     let reword_with = |patterns: &[String]| {
         let patterns = Patterns::new(patterns.iter().map(String::as_str), is_old);

@@ -16,7 +16,7 @@ pub struct Step {
     pub(super) looked_up: BTreeMap<String, String>,
     /// In a run: what the entries were made from, by their indexes. Marks have none.
     pub(super) originals: BTreeMap<usize, Original>,
-    /// Whether it was read from a file of that version.
+    /// Whether the step was read from a file of version 3.
     pub(super) is_of_version_3: bool,
     /// Whether a trial of the script's own hides its commands.
     pub(super) has_own_trial: bool,

@@ -59,7 +59,7 @@ impl Times {
         (text, times)
     }
 
-    /// `, short for ≈6m, down for ≈1m`. A workload that is down is also short of pods, so equal times stand once.
+    /// `, short for ≈6m, down for ≈1m`. A workload that is down is also short of pods, so equal times appear once.
     pub fn write(&self) -> String {
         let mut text = String::new();
         for trouble in [Trouble::Short, Trouble::Down, Trouble::Losing] {

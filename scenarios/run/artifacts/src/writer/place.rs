@@ -58,7 +58,7 @@ impl Place {
         Place { inputs, ..self }
     }
 
-    /// The same place for a run that can be repeated.
+    /// A copy of this place that also stores how to repeat the run.
     #[doc(hidden)]
     pub fn with_recipe(&self, recipe: Option<Recipe>) -> Place {
         Place { recipe, ..self.clone() }
@@ -146,7 +146,7 @@ impl Place {
         files.map(|path| relative(&folder, &path)).collect()
     }
 
-    /// The same for the paths in the run's recipe.
+    /// The run's recipe, with its paths relative to `folder`.
     pub(super) fn recipe_from(&self, folder: &Path) -> Option<Recipe> {
         let mut recipe = self.recipe.clone()?;
         let folder = folder.canonicalize().ok()?;

@@ -17,7 +17,7 @@ use crate::requests::{Driver, delete_object, write_object};
 use crate::step::Method;
 use crate::tools::Tool;
 
-/// A pruned object that is still there after so long is held by something that stays, as a claim is by a pod.
+/// The longest wait for a pruned object to disappear. After that, something holds it for good, as a pod holds a claim.
 const PATIENCE: Nanos = 300 * SECOND;
 
 #[derive(Default)]
@@ -91,7 +91,7 @@ impl<D: Driver> Delivery<'_, D> {
         marks.clear();
         let now = self.driver.with_session(|session| session.now())?;
         self.owners.pruned.insert(who, now);
-        // The change still has the object, so its deletion is not noted as intended.
+        // The change still has the object, so do not record this deletion as intended.
         delete_object(self.driver, manifest)?;
         Ok(())
     }

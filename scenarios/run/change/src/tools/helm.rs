@@ -101,7 +101,8 @@ fn read_hook<'a>(manifest: &'a Value, phase: &'static str, release: &Difference<
     }
 }
 
-/// Helm does not mark hooks as its own, so it takes one that is left over for the object of someone else.
+/// Whether Helm takes an existing object for another owner's. Helm does not mark hooks as its own, so this applies to a
+/// hook that is left over.
 fn is_foreign(release: &Difference<'_>, write: &Write<'_>) -> bool {
     let is_left_over = |old: &Value| {
         is_hook(old)

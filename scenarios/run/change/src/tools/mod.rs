@@ -55,8 +55,8 @@ pub(crate) struct Difference<'a> {
     pub base_hooks: Vec<&'a Value>,
     /// All of its objects after the change, without the hooks.
     pub manifests: Vec<&'a Value>,
-    /// Of the objects that other releases have too: those that it has before the change, those of them that it gives
-    /// up, and those that it gets.
+    /// Objects that other releases have too. `held` has those that this release has before the change, `lost` those of
+    /// `held` that it gives up, and `gained` those that it gets.
     pub held: BTreeSet<Subject>,
     pub lost: BTreeSet<Subject>,
     pub gained: BTreeSet<Subject>,

@@ -54,8 +54,8 @@ impl<'a> DefaultPictures<'a> {
         Some(scenes)
     }
 
-    /// The same for the diagram that a rule names, of a section or of the whole run. A diagram that has nothing to
-    /// show is left out.
+    /// Like `draw_section`, for the diagram that a rule names, of a section or of the whole run. A diagram that has
+    /// nothing to show is left out.
     pub fn draw_diagram(
         &self,
         section: Option<(u64, u64)>,

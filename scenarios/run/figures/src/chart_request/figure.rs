@@ -108,7 +108,7 @@ pub struct Material {
     name: String,
     chart_data: ChartData,
     extras: Extras,
-    /// What a kind shows, if that is its subtitle in place of a summary.
+    /// What the kind of chart shows. Set if that is the subtitle, in place of a summary.
     caption: Option<String>,
     /// The grouping of a kind with pods.
     by: Option<PodGroups>,
@@ -354,7 +354,7 @@ impl FigureRequest {
         };
 
         let (mut from, mut to) = material.run().range(&self.description)?;
-        // Panels have values only in the time that is shown, so that cannot grow later to include an event.
+        // Panels have values only for the chosen time range, so the range cannot be widened later to include an event.
         let names_events = Description { rows: None, lanes: Vec::new(), ..self.description.clone() }.names_anything();
         if !has_summary && (is_compared || names_events) || is_compared && self.detail == Detail::High {
             from = from.or(Some(0));

@@ -143,7 +143,7 @@ pub trait Source {
         None
     }
 
-    /// Likewise, what the kinds of chart know from all its records.
+    /// What the kinds of chart know from all records, if the run has kept that for several figures.
     #[doc(hidden)]
     fn find_known(&self) -> Option<&Known> {
         None

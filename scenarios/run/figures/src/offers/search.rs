@@ -77,7 +77,7 @@ impl<'a> Search<'a> {
     pub fn try_all_kinds(&self, has_change: bool) -> Result<Offers, ChartError> {
         let mut offers = Offers { record_count: self.run.record_count, ..Offers::default() };
         if has_change {
-            // This picture can always be drawn, so its error is one of the keys.
+            // The timeline can always be drawn, so an error here means that one of the author's keys is wrong.
             let mut timeline = self.make_request(AnyKind::Still(Kind::Timeline));
             if timeline.of.is_none() {
                 timeline.kind = None;
@@ -121,7 +121,8 @@ impl<'a> Search<'a> {
         let mut request = self.wanted.clone();
         request.set_kind(kind);
         let it = &mut request.description;
-        // These kinds would show the set-up, under a title that is about the rest of the run.
+        // Start at the first mark. Otherwise these kinds would show the set-up, under a title about the rest of the
+        // run.
         if needs_records(kind) && it.from.is_none() {
             it.from.clone_from(&self.first_mark);
         }

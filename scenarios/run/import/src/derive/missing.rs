@@ -38,7 +38,8 @@ pub(super) fn missing(manifests: &[Value], around: &[&Value]) -> Vec<Value> {
     wanted
 }
 
-/// Drivers publish the slices and often bring the classes. If any devices are known, no others are assumed.
+/// Makes up a class and a slice for each requested class, since drivers publish these and manifests lack them. If the
+/// files show any real devices, none are made up.
 fn invent_devices(manifests: &[Value], all: &[&Value]) -> Vec<Value> {
     let classes = BTreeSet::from_iter(manifests.iter().flat_map(list_classes));
     if all.iter().any(|object| is_real_slice(object)) {

@@ -51,8 +51,8 @@ pub(super) fn describe_needs(sides: &[Vec<Demand<'_>>]) -> Vec<String> {
     widest.into_iter().chain(largest).map(|line| format!("{line}; wavetank chose the nodes to allow that")).collect()
 }
 
-/// The workloads whose rollouts need more than the `usual` number of nodes, each with the number that it needs. Of
-/// two `sides`, only those that need more after the change than before it.
+/// The workloads whose rollouts need more than the `usual` number of nodes, each with the number that it needs. With
+/// two `sides`, a workload is listed only if it needs more nodes after the change than before.
 pub(super) fn list_wide_rollouts(sides: &[Vec<Demand<'_>>], usual: u64) -> Vec<(Value, u64)> {
     let count_nodes = |it: &Demand<'_>| if it.exclusive.is_some() && it.surge > 0 { it.pods + it.surge } else { 0 };
     let (demands, earlier) = sides.split_last().expect("the manifests are a side");

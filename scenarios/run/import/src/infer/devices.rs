@@ -50,7 +50,7 @@ pub(super) fn infer(cluster: &mut Cluster) {
     }
 }
 
-/// Each with the name of its claim.
+/// The pod's uses of claims, each with the name of the claim.
 fn list_uses(pod: &Value) -> Vec<(&str, Use<'_>)> {
     let mut uses = Vec::new();
     for entry in list(&pod["spec"]["resourceClaims"]) {

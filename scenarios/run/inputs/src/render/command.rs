@@ -23,7 +23,7 @@ use crate::files::UserFiles;
 
 /// The file that the objects are said to be in.
 const OUTPUT: &str = "--render";
-/// It does not repeat the command, whose arguments may be passwords.
+/// This message does not repeat the command, whose arguments may be passwords.
 const FAILURE: &str =
     "the command of --render fails; its message is shown only in a terminal, or if you run it yourself";
 

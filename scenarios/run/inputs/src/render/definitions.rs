@@ -32,7 +32,7 @@ pub struct CustomResource {
     pub earlier: Vec<Value>,
     /// Any of these may be the one that its cluster has. Only an object of Flux or Argo CD may have none.
     pub definitions: Vec<Arc<Value>>,
-    /// For such an object without a definition: what is wrong with it, and is not wrong in the base too.
+    /// For an object of Flux or Argo CD without a definition: its defects that the base does not have.
     pub defects: Vec<Defect>,
 }
 
@@ -89,7 +89,7 @@ pub(super) fn add_custom_resources(
     }
 }
 
-/// Each with the kind of its object.
+/// The defects in the base, each with the kind of its object.
 fn list_old_defects<'a>(before: &[&'a Rendered]) -> BTreeSet<(&'a str, Defect)> {
     let mut defects = BTreeSet::new();
     for old in before.iter().flat_map(|side| list_custom(side)) {
@@ -98,11 +98,12 @@ fn list_old_defects<'a>(before: &[&'a Rendered]) -> BTreeSet<(&'a str, Defect)> 
     defects
 }
 
-/// If any object of the base has a defect, the cluster may have a newer definition, or a patch that mends them all.
+/// The defects that no object of the same kind has in the base. A defect of the base suggests that the cluster has a
+/// newer definition, or a patch that fixes all such objects.
 fn list_new_defects(custom: &CustomResource, old: &BTreeSet<(&str, Defect)>) -> Vec<Defect> {
     let mut defects = Vec::from_iter(list_defects(Manifest(&custom.object.value)));
     defects.retain(|defect| !old.contains(&(custom.object.kind(), defect.clone())));
-    // For a new object, nothing shows that no patch adds the field.
+    // Do not report a missing field of a new object, because a patch outside the files may add the field.
     defects.retain(|defect| !custom.earlier.is_empty() || !matches!(defect, Defect::MissingField(_)));
     defects
 }

@@ -148,7 +148,8 @@ impl Following<'_> {
         self.add_obstacle_with(why, Cause::Limit);
     }
 
-    /// Notes why the tool does not apply the object. It does not even try that for a suspended one.
+    /// Notes why the tool does not apply the object. A suspended object gets no note, because the tool does not try to
+    /// apply it.
     pub fn refuse(&mut self, refusal: Refusal, why: String) {
         if !Manifest(&self.object.value).get("spec.suspend").is_true() {
             self.add_obstacle_with(why, Cause::Refused(refusal));

@@ -53,9 +53,9 @@ pub(super) enum Cause {
     RejectedIfDeployed,
     /// No file has a release that Flux waits for. It may be in another repository.
     MissingDependency,
-    /// The same for the source of an object of Flux.
+    /// No file has the source that an object of Flux names. The source may be in another repository.
     MissingSource,
-    /// The same for a ConfigMap with the values of a HelmRelease.
+    /// No file has the ConfigMap with the values of a HelmRelease. The ConfigMap may be in another repository.
     MissingValues,
     /// Flux or Argo CD builds the files, and does not apply them. The base shows whether a change is at fault.
     Refused(Refusal),

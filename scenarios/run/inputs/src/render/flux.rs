@@ -333,7 +333,7 @@ fn find_object<'a>(following: &'a mut Following<'_>, reference: &Value) -> Optio
     near.or_else(|| referred(list_flux_objects(tree), reference, object))
 }
 
-/// Those of the whole repository, as they are written.
+/// The Flux objects of the whole repository, as they are written.
 pub(super) fn list_flux_objects(tree: &mut Tree) -> &[Object] {
     if tree.flux_objects.is_none() {
         tree.open(&tree.root.clone());

@@ -39,7 +39,7 @@ pub(super) struct HelmCall {
     pub namespace: String,
     /// The last one wins.
     pub values: Vec<Values>,
-    /// Those of `values` that are files of the user, as they are shown, by their number from 1.
+    /// The entries of `values` that are files of the user: their paths for messages, by their number from 1.
     pub value_files: BTreeMap<usize, PathBuf>,
     /// Further flags, each with `=` and its value.
     pub flags: Vec<String>,

@@ -147,22 +147,23 @@ pub(super) fn list_uninterpreted(before: &Rendered, after: &Rendered) -> Vec<Unr
     accepted.filter_map(describe).chain(obstacles).chain(list_new_refusals(before, after)).collect()
 }
 
-/// Whether an object that no file has cannot be in another repository either.
+/// Whether a missing object is a mistake of the change, and cannot just be in another repository.
 fn is_misspelt_or_deleted(obstacle: &Unrendered, before: &Rendered, after: &Rendered) -> bool {
     let [old, new] = [before, after].map(|side| count_references(side, obstacle));
-    // The files had all objects that it names, and it names no further one.
+    // Before the change, the files had every object that this object named. If it names no more objects now, a name is
+    // misspelt or its target was deleted.
     let was_complete =
         before.obstacles.iter().all(|other| other.what != obstacle.what || other.cause != obstacle.cause);
     if was_complete && old > 0 && old >= new {
         return true;
     }
 
-    // A further one may be in another repository, but hardly if none has been so far.
+    // An added dependency may be in another repository. That is unlikely if all dependencies so far were in this one.
     let are_all_local = before.obstacles.iter().all(|other| other.cause != obstacle.cause);
     obstacle.cause == Cause::MissingDependency && are_all_local && old > 0
 }
 
-/// How many objects of the missing sort the object of an obstacle names.
+/// How many references of the missing sort, such as dependencies, the obstacle's object has.
 fn count_references(side: &Rendered, obstacle: &Unrendered) -> usize {
     let mut count = 0;
     for instruction in side.instructions.iter().filter(|instruction| instruction.place.what == obstacle.what) {
@@ -170,7 +171,7 @@ fn count_references(side: &Rendered, obstacle: &Unrendered) -> usize {
         count += match obstacle.cause {
             Cause::MissingDependency => spec.get("dependsOn").items().count(),
             Cause::MissingValues => {
-                // Only these are looked for in the files.
+                // Only required ConfigMaps are looked for in the files.
                 let is_needed =
                     |from: &Field<'_>| from.get("kind").text() == "ConfigMap" && !from.get("optional").is_true();
                 spec.get("valuesFrom").items().filter(is_needed).count()

@@ -57,7 +57,8 @@ pub(super) fn check_application_objects(following: &mut Following<'_>, objects: 
     }
 }
 
-/// The first of `objects` that is certain to need one. The definitions of custom kinds may be among `others`.
+/// The first of `objects` that lacks a namespace and certainly needs one. The definitions of custom kinds may be among
+/// `others`.
 fn find_without_namespace(objects: &[Object], others: &[Object]) -> Option<String> {
     let is_defined_so = |kind: &str| {
         let mut specs = objects.iter().chain(others).map(|object| Manifest(&object.value).get("spec"));
@@ -92,7 +93,8 @@ fn may_get_decryption(following: &mut Following<'_>) -> bool {
     following.object.origin.delivery.is_none() && list_flux_objects(following.tree).iter().any(adds_it)
 }
 
-/// Without a base, nothing shows whether something outside of the files mends them, so their objects are judged.
+/// Turns refusals into a note. Without a base, nothing shows whether something outside the files fixes them, so the
+/// refused objects are still judged.
 pub(super) fn note_refusals(rendered: &mut Rendered) {
     let mut refused = rendered.obstacles.iter().filter(|obstacle| matches!(obstacle.cause, Cause::Refused(_)));
     let Some(first) = refused.next() else { return };
@@ -112,12 +114,12 @@ pub(super) fn list_new_refusals(before: &Rendered, after: &Rendered) -> Vec<Unre
         if alike.iter().any(|old| old.input == new.input || old.what == new.what) {
             continue;
         }
-        // Without the objects of the base, nothing shows that they were better.
+        // If the base could not be rendered, nothing shows that its objects were accepted.
         if new.cause != Cause::Refused(Refusal::InvalidSpec) && before.unrendered.iter().any(|old| old.what == new.what)
         {
             continue;
         }
-        // If other objects of the base break the same rule, something outside of the files may mend them all.
+        // If other objects of the base break the same rule, something outside the files may fix them all.
         let was_deployed = before.instructions.iter().any(|old| old.object.title() == new.what);
         let cause = if was_deployed || alike.is_empty() { Cause::Rejected } else { Cause::Limit };
         refusals.push(Unrendered { cause, ..new.clone() });

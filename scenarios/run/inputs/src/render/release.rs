@@ -36,7 +36,8 @@ pub struct Release {
     pub cluster: String,
     /// The release that deploys the object which describes this one.
     pub parent: Option<String>,
-    /// Whether it stands for a chart that another one depends on, and that may never be installed on its own.
+    /// Whether this release stands for a chart that another chart depends on, and that may never be installed on its
+    /// own.
     pub may_be_subchart: bool,
     /// Whether a HelmRelease is upgraded although it gets a chart of another name.
     pub keeps_release_for_other_chart: bool,

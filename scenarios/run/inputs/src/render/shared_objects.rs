@@ -26,8 +26,8 @@ pub(super) fn merge_copies(objects: &mut Vec<Object>) {
     objects.reverse();
 }
 
-/// If a chart gains an object that another chart has with other content, that does not make them two environments.
-/// Helm refuses the object whatever its content is, so it gets that of its owner.
+/// If a change gives a chart an object that another chart has with other content, the charts must not count as two
+/// environments. So give the new copy the content of the owner's. Helm refuses the copy whatever its content is.
 pub(super) fn align_refused_copies(units: &mut [Compared]) {
     let earlier = Vec::from_iter(units.iter().map(|unit| list_names(&unit.before)));
     let mut owners = BTreeMap::new();

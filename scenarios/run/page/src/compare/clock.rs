@@ -35,7 +35,7 @@ pub(super) struct Clock {
     stamps: BTreeSet<i64>,
     /// The times and durations that programs have reported.
     reported: BTreeSet<String>,
-    /// Those that the lesson has written itself.
+    /// The times and durations that the lesson has written itself.
     supplied: BTreeSet<String>,
 }
 

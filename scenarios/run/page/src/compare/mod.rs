@@ -96,7 +96,7 @@ pub fn compare(shown: &str, printed: &str, command: &str, generated: &Generated)
         return Comparison::Same;
     }
 
-    // An age is known by the cell before it, so the columns may move only afterwards.
+    // Mark the generated values before ordering the columns, because an age is recognised by the cell before it.
     let mut printed = Text::new(printed).mark(generated);
     printed.order_columns(&shown);
     let describe_difference = |reason: Option<Reason>, rule: Rule<'_>| {

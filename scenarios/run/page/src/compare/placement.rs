@@ -44,7 +44,7 @@ fn may_be_of_own_run(substitution: Substitution<'_>, generated: &Generated, has_
         Form::AgeCell => {
             count_seconds(shown).zip(count_seconds(printed)).is_some_and(|(old, new)| old.abs_diff(new) <= MAX_SHIFT)
         }
-        // An edit of a template renames its pods, so names are evidence only if there is no better.
+        // An edit of a template renames its pods. So a different name counts as evidence only if there are no ages.
         _ => has_ages,
     }
 }

@@ -13,7 +13,7 @@ const SETTING: &str = "setting that changes this";
 pub fn markdown() -> String {
     let setting = |setting: Option<&str>| setting.unwrap_or_default().to_owned();
     let lessons = lessons::ROWS.iter().map(|row| (row.id, row.when, row.then, row.setting));
-    // Its row only lets the accounts of earlier runs be read.
+    // `AllocatableMemory` is no longer reported. Its row exists only so that the accounts of earlier runs can be read.
     let reported = list_rows().filter(|row| row.kind != AssumptionKind::AllocatableMemory);
     let assumptions = reported.map(|row| (row.id, row.when, row.then, row.setting)).chain(lessons);
     let assumptions = assumptions.map(|(id, when, assumed, change)| {

@@ -94,7 +94,7 @@ impl From<AssumptionReport> for Assumption {
 }
 
 impl Assumption {
-    /// The one for an object of the manifests that has no effect in a derived cluster.
+    /// The assumption for an object of the manifests that has no effect in a derived cluster.
     #[doc(hidden)]
     pub fn of_dropped(dropped: Dropped) -> Assumption {
         let Dropped { object, cause, .. } = dropped;

@@ -1,10 +1,10 @@
-//! The words for the assumptions about what lies on nodes: files, volumes, ports, logins and reserves.
+//! The words for the assumptions about what is on nodes: files, volumes, ports, logins and reserves.
 
 use wavetank_engine::assumption::AssumptionKind;
 
 use super::table::Row;
 
-/// They follow the rows of `table`, in the order of [`AssumptionKind`].
+/// These rows continue those of `table`, in the order of [`AssumptionKind`].
 pub(super) const ROWS: [Row; AssumptionKind::JobStart as usize - AssumptionKind::SavedTolerations as usize] = [
     Row {
         kind: AssumptionKind::NodePath,

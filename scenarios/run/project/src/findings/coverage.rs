@@ -61,7 +61,7 @@ pub enum GapCause {
     Limit,
     /// The real tool or the real cluster refuses the files too.
     Error,
-    /// The same for an error that the base of the change has already.
+    /// Like `Error`, if the base of the change already has the error.
     OlderError,
 }
 

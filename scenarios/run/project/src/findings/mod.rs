@@ -332,7 +332,7 @@ impl Finding {
     pub fn deciding_reason(&self) -> Option<&Reason> {
         let was_lost = self.reasons.iter().any(|reason| matches!(reason, Reason::NodeLost { .. }));
         self.reasons.iter().rfind(|reason| match reason {
-            // Whatever has ended the pod, the volume is what to change.
+            // For lost data, the reason why the pod ended does not matter: the fix is to change the volume.
             _ if self.loses_data() => false,
             // Too many pods went at once, however quickly they come back.
             _ if self.needed.is_some() && !self.until_end => reason.is_trigger(),

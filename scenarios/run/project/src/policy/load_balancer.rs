@@ -46,12 +46,12 @@ pub struct Signs<'a> {
     /// Those of the Service, and then those of the route.
     pub annotations: Vec<&'a Labels>,
     pub external_traffic_policy: Option<&'a str>,
-    /// Without one, a load balancer cannot have nodes as its targets.
+    /// A load balancer can have nodes as its targets only if the Service has a node port.
     pub has_node_port: bool,
 }
 
 pub struct Class {
-    /// It may be empty.
+    /// The name of the class, which may be empty.
     pub name: String,
     /// `None` if the files do not show it.
     pub controller: Option<String>,

@@ -57,7 +57,7 @@ struct Description<'a> {
     count: u64,
     sharing: Sharing,
     attributes: Attributes,
-    /// Only those that the description states.
+    /// Only the capacities that the description states.
     capacities: Capacities,
     /// The names of the attributes and capacities that the description states.
     stated: Vec<String>,
@@ -226,7 +226,7 @@ impl<'a> Description<'a> {
             (None, Some(NVIDIA)) => {
                 return Err(format!("the devices of {NVIDIA} need a `model`, and no `driver`").into());
             }
-            // It is also the name of a DeviceClass.
+            // The driver's name is also the name of a DeviceClass, so it must be a DNS subdomain.
             (None, Some(name)) if names::dns_subdomain(name).is_empty() => name,
             (None, Some(name)) => {
                 return Err(format!("`driver` must be a name like \"fpga.example.com\", not \"{name}\"").into());
@@ -253,7 +253,8 @@ impl<'a> Description<'a> {
         Ok(Description { gpu, driver, count, sharing, attributes, capacities, stated })
     }
 
-    /// Lets the API server's rules judge one of the devices. The slices that it refuses would just be missing.
+    /// Validates one of the devices with the API server's rules. Otherwise a refused slice would be missing without any
+    /// message.
     fn validate(&self) -> Result<(), Diagnostic> {
         let mut pool = Pool::default();
         self.add_device(0, &mut pool);

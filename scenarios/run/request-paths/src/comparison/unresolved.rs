@@ -85,7 +85,7 @@ fn list_edited_ports(comparer: &Comparer<'_>, service: &Subject) -> Vec<Unresolv
     let cluster = comparer.after.cluster;
     let Some(old) = comparer.before.cluster.find_service(service) else { return Vec::new() };
     let Some(new) = cluster.find_service(service) else { return Vec::new() };
-    // The loss of its pods is a finding, and so is a new selector that finds none.
+    // Skip a Service that has lost its pods, or whose new selector finds none. Both are findings already.
     let has_lost_pods = cluster.list_backends(service).is_empty()
         && (old.selector != new.selector || !comparer.before.cluster.list_backends(service).is_empty());
     if new.selector.is_none() || is_alias(new) || has_lost_pods {

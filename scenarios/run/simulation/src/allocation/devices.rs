@@ -20,7 +20,7 @@ pub(super) type Wishes = Vec<(Name, u64)>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct DeviceBook {
-    /// Only its classes and slices.
+    /// The scheduler's view of devices, filled only with classes and slices.
     devices: Devices,
     classes_and_slices: BTreeSet<(Kind, Key)>,
     templates: Lookup<Key, Wishes>,

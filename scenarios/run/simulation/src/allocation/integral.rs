@@ -9,7 +9,7 @@ const FIRST_PERIOD: Nanos = 1_000_000_000;
 #[derive(Clone, Debug)]
 pub(super) struct Integral {
     value: f64,
-    /// The end of what `sums` cover.
+    /// The instant up to which `sums` are computed.
     since: Nanos,
     period: Nanos,
     /// For each period from the start; those at the end may be missing. [value × ns]

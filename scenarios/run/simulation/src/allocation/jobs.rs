@@ -44,20 +44,20 @@ pub(crate) struct JobFacts {
 #[derive(Clone, Debug)]
 pub(super) struct OpenJob {
     pub facts: JobFacts,
-    /// `None` once its wait is counted, and for a Job from before the script.
+    /// `None` once the Job's wait is counted, and for a Job from before the script.
     waiting: Option<(Nanos, JobSize)>,
     is_counted: bool,
     was_held: bool,
-    /// Its pods that have a node, or have succeeded.
+    /// The number of the Job's pods that have a node, or have succeeded.
     placed: i64,
-    /// The places of the resources that it waits for while it is suspended.
+    /// The indices of the resources that the Job waits for while it is suspended.
     pub needs: Vec<usize>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct JobBook {
     pub open: Lookup<Key, OpenJob>,
-    /// Without the Jobs that are open.
+    /// The totals, without the Jobs in `open`.
     sums: Jobs,
     by_size: BTreeMap<JobSize, Waits>,
     waiting: u32,
@@ -185,7 +185,8 @@ impl JobBook {
         Some(job)
     }
 
-    /// While no Job has a pod on a node, those that have started once are stuck too.
+    /// The Jobs of a file that wait for nodes or have a trouble. While no Job has a pod on a node, the Jobs that have
+    /// started earlier count as stuck too.
     pub fn list_stuck(&self, file: &Name, has_trouble: &dyn Fn(&Key) -> bool) -> Vec<(&Key, &JobFacts)> {
         let of_file = self.open.iter().filter(|(_, job)| job.facts.file.as_ref() == Some(file));
         let stuck = of_file.filter(|(key, job)| job.waiting.is_some() || self.running == 0 || has_trouble(key));

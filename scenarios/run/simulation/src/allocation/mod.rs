@@ -29,7 +29,7 @@ use crate::duration::Nanos;
 pub(crate) struct Meter {
     ledger: Ledger,
     nodes: Nodes,
-    /// Only a cluster with devices has one. Forks share it until they change it.
+    /// `None` in a cluster without devices. Forks share the book until they change it.
     devices: Option<Arc<DeviceBook>>,
     /// The places of the classes that each pod without a node waits for.
     awaited_classes: Lookup<Uid, Vec<usize>>,
@@ -77,7 +77,7 @@ impl Meter {
         Arc::make_mut(self.devices.get_or_insert_default()).set_template(key, Some(spec));
     }
 
-    /// The objects that it follows, besides pods and nodes.
+    /// The objects that the meter follows, besides pods and nodes.
     pub fn list_objects(&self) -> Vec<(Kind, Key)> {
         let jobs = self.jobs.open.iter().filter(|(_, job)| !job.facts.is_held());
         let jobs = jobs.map(|(key, _)| (Kind::Job, key.clone()));
@@ -149,7 +149,8 @@ impl Meter {
         self.devices.as_ref().map_or_else(Wishes::new, |book| book.list_wishes_of_pod(namespace, spec))
     }
 
-    /// Takes a Job that has not ended. Its wait counts if it `is_new`, which only its first version decides.
+    /// Adds or updates a Job that has not ended. The Job's wait is counted only if `is_new` is true in the first call
+    /// for it.
     pub fn set_job(&mut self, at: Nanos, key: &Key, facts: JobFacts, is_new: bool) {
         let wishes = self.list_wishes(&key.namespace, &facts.spec);
         let mut needs = Vec::new();

@@ -14,7 +14,7 @@ use crate::duration::Nanos;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Nodes {
-    /// Also those that are gone or yet to come, while pods are bound to them.
+    /// The load of each node. A node that does not exist has an entry too, as long as pods are bound to it.
     loads: Lookup<Name, Load>,
     fleets: BTreeMap<Machine, Fleet>,
 }

@@ -19,7 +19,7 @@ struct Resource {
     name: Name,
     offered: i128,
     taken: i128,
-    /// The number of pods and suspended Jobs that request it and have no node.
+    /// The number of pods and suspended Jobs that request the resource and have no node.
     waiting: i64,
     capacity: Integral,
     allocated: Integral,

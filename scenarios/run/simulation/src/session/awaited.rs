@@ -28,7 +28,8 @@ pub fn find_awaited(session: &Session, object: &Object) -> Option<Diagnostic> {
         return Some(Diagnostic::new(format!("the {noun} has completed")).with_hint(hint));
     };
 
-    // The error already has the object's state, and a link that only waits adds nothing to the next one.
+    // Keep only the links that add something: the error already has the object's state, and a link that only waits is
+    // explained by the next link.
     let mut links = chain.list_all();
     links.retain(|link| link.problem != Problem::Waits || link.next.is_empty());
     let sentences = Vec::from_iter(links.iter().map(|link| link.write_sentence(&object.meta().namespace)));

@@ -209,7 +209,7 @@ pub struct Session {
     /// The author's title of the script or lesson, for charts.
     #[doc(hidden)]
     pub title: String,
-    /// Whether that is more than the name of the file.
+    /// Whether the author has written `title`. Otherwise it is the name of the file.
     #[doc(hidden)]
     pub has_own_title: bool,
     recording: Recording,

@@ -226,7 +226,7 @@ impl Session {
         }
     }
 
-    /// Sends a message to the programs of pods; returns the number of pods, and the record with the text `what`.
+    /// Sends a message to the programs of pods. Returns the number of pods, and a new record with the text `what`.
     fn send_to_programs(
         &mut self,
         pods: &[Pods],

@@ -58,7 +58,7 @@ pub struct Sample {
     /// Requests that failed on the server's side: 429, or 500 and above.
     pub errors: u64,
     pub servers: ServerSample,
-    /// The same for each API server, without `members`; empty if there is only one.
+    /// A sample for each API server, without `members`. Empty if there is only one server.
     #[doc(hidden)]
     pub replicas: Vec<Sample>,
 }

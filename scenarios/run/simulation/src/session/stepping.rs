@@ -58,7 +58,8 @@ impl Session {
 
     /// Handles the next event of the world or of a process; false if there is none, or if the run is interrupted.
     pub fn step(&mut self) -> bool {
-        // The world's clock stands still then. Each arrival has few events, and each cycle takes time.
+        // If the scheduler runs alone, the world's clock stands still, so the watchdog cannot be used. Nor is it
+        // needed: each arrival has few events, and each cycle takes time.
         if self.batch.alone.is_some() {
             return !self.is_interrupted() && super::batch::step_alone(self);
         }

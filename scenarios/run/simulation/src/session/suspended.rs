@@ -15,7 +15,7 @@ pub(super) struct Suspended<P: Program> {
     pub(super) waiting: Option<P::Call>,
     /// What it has reported at its end.
     pub(super) errors: Vec<P::Error>,
-    /// Those that the session has not taken yet.
+    /// The readings that the session has not taken yet.
     pub(super) readings: Vec<kubectl::Reading>,
 }
 

@@ -186,7 +186,8 @@ fn recovery<'a>(
     let mut degraded = false;
     let mut last = Some(0);
     for one in workloads {
-        // A script that waits for the recovery ends in its very instant.
+        // Keep an empty span at the end, because a script that waits for the recovery ends at the instant of the
+        // recovery.
         let all: Vec<_> = spans(one, end).filter(|span| span.0 < span.1 || span.0 == end).collect();
         let before = all.iter().rev().find(|span| span.0 + 1 < began).map_or(0, missing);
         let worse = |span: &(Nanos, Nanos, i64, i64)| {

@@ -42,7 +42,8 @@ pub fn find_answering(session: &Session) -> BTreeMap<Subject, bool> {
     all
 }
 
-/// A simulated program that is not known answers at any port. That is no evidence if its pod shows other ports.
+/// Whether requests arrive. An unknown program is simulated as answering at any port, so that does not count if its pod
+/// shows other ports.
 pub(super) fn arrives(path: &Path) -> bool {
     path.works() && !path.broken.iter().any(|link| matches!(link, BrokenLink::ClosedPort { .. }))
 }

@@ -32,7 +32,8 @@ pub struct Breakage {
     pub objects: Vec<Broken>,
     /// The Services at which no request is answered, and the workloads that no request of their clients reaches.
     pub unreachable: BTreeMap<Subject, Certainty>,
-    /// The workloads without a Service, in a namespace where a Service selects nothing. It may be meant for them.
+    /// The workloads without a Service, in a namespace where a Service selects nothing. That Service may be meant for
+    /// them.
     pub unselected: BTreeSet<Subject>,
 }
 
@@ -144,7 +145,8 @@ impl Search<'_> {
                 continue;
             }
             let of_chain = self.follow_chain(who).filter(Link::has_answer).map(|it| self.describe_chain(who, &it));
-            // The chain knows only the simulated programs, which are trusted to answer. The manifests show more.
+            // Check the ports too. The chain trusts simulated programs to answer, but the manifests may show a wrong
+            // port.
             let of_port = wrong_port.map(|(certainty, link)| describe_link(who, link, *certainty));
             self.objects.extend(of_chain.into_iter().chain(of_port).min_by_key(|broken| broken.certainty));
         }

@@ -16,7 +16,7 @@ pub(super) fn find_lost_data(inventory: &Inventory) -> Vec<Finding> {
     let change = &inventory.session.judging().change;
     let mut findings = Vec::new();
     for (who, notes) in &inventory.causes.notes {
-        // The pods of these serve one node or one task, and a change that deletes a workload means that.
+        // These pods are meant to end: they serve one node or one task, or the change deletes their workload.
         let is_meant_to_end = who.is_per_node() || who.kind == "Job" || change.deleted.contains(who);
         if is_meant_to_end || notes.losses.is_empty() {
             continue;
@@ -28,7 +28,8 @@ pub(super) fn find_lost_data(inventory: &Inventory) -> Vec<Finding> {
         let Some(effect) = measure_loss(inventory, who) else { continue };
         let triggers = merged(notes.losses.iter().filter(|loss| loss.is_trigger()).cloned());
         let mut finding = Finding::lasting(who, effect, triggers);
-        // The pods that a change replaces are those of its base, which lose their data in any rollout.
+        // A change replaces pods of the base, which would lose their data in any rollout. So the change is not at
+        // fault.
         finding.as_before = change.is_applied;
         findings.push(finding);
     }
@@ -97,7 +98,7 @@ fn is_erased(inventory: &Inventory, pod: &Pod, volume: &DataVolume<'_>) -> bool 
     !remains || volume.is_in_memory && has_lost_power
 }
 
-/// Only then can a new pod have copied the data from another.
+/// Whether the workload always had an available pod. Only then can a new pod have copied the data from another pod.
 fn has_stayed_available(inventory: &Inventory, who: &Subject) -> bool {
     let Some(followed) = inventory.followed.get(who) else { return false };
     let mut spans = spans_since(followed, inventory.causes.before.since, inventory.session.now());

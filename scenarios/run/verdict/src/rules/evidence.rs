@@ -131,7 +131,7 @@ fn never_ran(inventory: &Inventory, who: &Subject) -> Unjudged {
     let why = reason.map_or_else(|| "it never ran".to_owned(), |reason| format!("it never ran: {reason}"));
     let cause = reason.and_then(Reason::cause).unwrap_or(WaitCause::Other);
 
-    // For any other cause, the real cluster may have what the files lack.
+    // Only an invalid image is certainly an error. For any other cause, the real cluster may have what the files lack.
     let is_error = cause == WaitCause::InvalidImage;
     let gap = match (is_error, inventory.session.judging().change.is_applied) {
         (false, _) => GapCause::Limit,

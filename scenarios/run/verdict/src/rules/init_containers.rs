@@ -16,7 +16,7 @@ use super::inventory::{Group, Inventory};
 #[non_exhaustive]
 pub struct AssumedWait {
     pub who: Subject,
-    /// It had no available pod.
+    /// A Service that the init container names, and that had no available pod.
     pub service: Subject,
 }
 
@@ -64,7 +64,8 @@ fn is_down(inventory: &Inventory, service: &Group<'_>, at: Nanos) -> bool {
     })
 }
 
-/// Any word may be a host, as in `nc -z db 5432`, and a Service too many costs only a line of the answer.
+/// The Services that a pod's init containers may name. Any word may be a host, as in `nc -z db 5432`. A false match
+/// costs only a line of the answer.
 fn find_named_services<'a, 'b>(
     inventory: &Inventory,
     pod: &Pod,

@@ -54,7 +54,7 @@ pub(super) fn list_notes(inventory: &Inventory) -> Vec<Note> {
     notes
 }
 
-/// What is not judged may have the pods.
+/// Whether the group's namespace has an object that is not judged, whose pods the group may select.
 fn may_select_unjudged(inventory: &Inventory, group: &Group) -> bool {
     inventory.session.judging().unjudged.iter().any(|one| one.who.namespace == group.who.namespace)
 }

@@ -104,7 +104,8 @@ fn observe_outage(inventory: &Inventory, who: &Subject, findings: &mut Vec<Findi
     }
 }
 
-/// The requests to such a Service are known only since it has worked again, and so do not show its outage.
+/// Whether a Service was deleted and created again. Its requests are then known only since it has worked again, and so
+/// do not show the outage.
 fn is_created_again(inventory: &Inventory, service: &Group) -> bool {
     let original = inventory.causes.before.originals.get(&(Kind::Service, service.object.key()));
     original.is_some_and(|original| original.meta().uid != service.object.meta().uid)

@@ -9,7 +9,7 @@ use serde::Deserialize;
 /// Where a store has its data. If a pod has several stores, the last of these places counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DataPlace<'a> {
-    /// A configuration file or the command may have put it on a volume, or outside of the pod.
+    /// A configuration file or the command may have put the data on a volume, or outside of the pod.
     Unknown,
     /// The file system or the memory of the container.
     Container,
@@ -197,7 +197,7 @@ fn read_setting<'a>(container: &'a Container, setting: &str) -> Option<&'a str> 
     words.next().map(|value| value.trim_matches(['"', '\'', ';']))
 }
 
-/// Those of the command and its arguments, which may be a script for a shell.
+/// The words of the command and its arguments, which may be a script for a shell.
 fn list_words(container: &Container) -> impl Iterator<Item = &str> {
     container.command.iter().chain(&container.args).flatten().flat_map(|text| text.split_whitespace())
 }

@@ -279,7 +279,7 @@ impl Survey<'_> {
         let drawn = present.iter().filter(|edge| shown.contains(&edge.from) && shown.contains(&edge.to));
         let Some(lead) = drawn.min_by_key(|it| {
             let is_aside = !first.contains(&it.from);
-            // A broken claim that no pod uses holds nothing up.
+            // A broken claim that no pod uses blocks nothing.
             let is_harmless =
                 it.gap.is_some() && it.from.kind == "PersistentVolumeClaim" && self.is_unused(&it.from, last);
             (it.gap.is_none(), is_aside, is_aside && !first.contains(&it.to), is_harmless)

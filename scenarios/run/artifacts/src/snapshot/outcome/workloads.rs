@@ -49,7 +49,8 @@ impl Outcome<'_> {
         let is_first = span.period.start == 0 && !is_system(&workload.subject);
         let has_changed = is_first || has_rollout || before.as_ref() != Some(&state);
         let is_helper = is_system(&workload.subject) && workload.subject.kind == "Pod" && is_settled;
-        // A single pod on a drained node is always missing for a while, so only the time is news.
+        // A single pod on a drained node is always missing for a while, so only the length of that time is worth a
+        // line.
         let is_routine = !has_changed && desired == 1 && is_evicted(workload, span);
         let times = if is_looping || awaits_retry(workload, span) { None } else { measure_shortage(workload, span) };
         let is_silent =

@@ -69,7 +69,8 @@ impl Column {
             return Ok(Some(value));
         }
         let Some(number) = value::read(cell, measure, plain).map_err(|cause| self.blame(cause))? else {
-            // A load file takes infinity for a gap, but a job with such a request is no job without one.
+            // The shared parser reads infinity as an empty cell, which suits load files. For a job, that would drop the
+            // request.
             if cell.to_lowercase().contains("inf") {
                 return Err(JobsError::TooLarge(self.heading.clone(), cell.to_owned()));
             }

@@ -225,7 +225,7 @@ impl Columns {
         if fits { Ok(()) } else { Err(JobsError::Cells(row.len(), self.width)) }
     }
 
-    /// All but its line and its arrival.
+    /// Reads all fields of a job except its line and its arrival.
     pub fn read_job(&self, row: &StringRecord) -> Result<JobRow, JobsError> {
         let mut job = JobRow { duration: self.read_duration(row)?, pods: 1, ..JobRow::default() };
         if let Some(column) = &self.pods {

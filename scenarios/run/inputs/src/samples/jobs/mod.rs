@@ -93,7 +93,7 @@ pub struct JobsSummary {
 /// A file of jobs, and a position in it.
 #[derive(Clone, Debug)]
 pub struct JobsFile {
-    /// It stays at the first row if the file is not sorted.
+    /// The reader of the rows. It stays at the first row if the file is not sorted.
     table: Table,
     /// `None` if the file is sorted.
     sorted: Option<SortedJobs>,

@@ -136,7 +136,7 @@ impl RowReader {
         let next_line = self.first_line + self.rest.matches('\n').count();
         let is_first = self.next_byte == 0;
         if self.next_byte + PART < size {
-            // A file without any line end is mostly no text, which the decoder says better.
+            // A file without any line end is usually not text, and the decoder has the better message for that.
             let endless = || {
                 (Some(next_line), decode(part.clone()).map_or_else(JobsError::Unreadable, |_| JobsError::EndlessRow))
             };

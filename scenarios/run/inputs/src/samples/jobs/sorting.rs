@@ -11,7 +11,8 @@ use super::parts::Failure;
 use super::table::Table;
 use super::{JobRow, JobsError};
 
-/// A job takes up to 250 bytes, so a portion needs no more memory than the 16 bytes for each job that sorting needs.
+/// A job takes up to 250 bytes. With 16 portions, one portion needs no more memory than the sort, which takes 16 bytes
+/// for each job of the file.
 const MAX_PORTIONS: usize = 16;
 /// A short file is read only once. [jobs]
 pub(super) const MIN_PORTION: usize = 10_000;

@@ -70,7 +70,8 @@ impl Table {
         Ok(Table { reader, columns: Arc::new(columns), origin: 0, comments: 0 })
     }
 
-    /// The first decimal mark that a number shows. It ends at a damaged row, which the check of all rows will report.
+    /// The first decimal mark that a number shows. The search stops at a damaged row, which the check of all rows will
+    /// report.
     fn find_decimal_mark(mut self) -> Option<char> {
         while let Ok(Some((_, row))) = self.take_row() {
             if let Some(mark) = self.columns.find_decimal_mark(&row) {

@@ -11,7 +11,7 @@ use super::cells::{Column, MAX_TIME};
 use super::{JobsChoice, JobsError};
 use crate::duration::Nanos;
 
-/// From the year 2001 on, a number is surely a Unix time, so a small number below it is a mistake. [ns]
+/// A number from the year 2001 on is certainly a Unix time, so a small number in a later row is a mistake. [ns]
 const SURELY_UNIX: i64 = 1_000_000_000 * SECOND;
 
 #[derive(Clone, Debug)]
@@ -31,7 +31,8 @@ pub(super) struct TimeColumn {
 pub(super) struct Time {
     pub clock: Clock,
     pub nanos: i64,
-    /// Whether the time can count from 0. A large plain number can, although it looks like a Unix time.
+    /// Whether the cell may be a time since 0. That is true of a large plain number too, although it looks like a Unix
+    /// time.
     may_be_elapsed: bool,
     /// Whether the cell is a plain number of another unit than seconds.
     pub has_other_unit: bool,
@@ -72,7 +73,8 @@ impl TimeColumn {
         TimeColumn { unit, has_unknown_unit, ..TimeColumn::of_arrivals(column, choice) }
     }
 
-    /// The default unit of the row's plain number, if one of `all` columns of times has another unit.
+    /// Returns the default unit if the row's plain number has that unit, while another of `all` time columns has a
+    /// different unit.
     pub fn find_doubtful_unit<'a>(
         &self,
         row: &StringRecord,

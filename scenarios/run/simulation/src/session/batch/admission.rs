@@ -65,7 +65,7 @@ pub(super) struct Admission {
     admitted_by_key: Lookup<Key, Arc<QueuedJob>>,
     /// The admitted jobs that the cluster has not got yet.
     pub to_start: VecDeque<Arc<QueuedJob>>,
-    /// When a job has ended, if the policy has not been called since.
+    /// Set if a job has ended since the policy was last called: the time of that end.
     pub changed_at: Option<Nanos>,
 }
 

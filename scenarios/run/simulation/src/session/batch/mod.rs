@@ -42,7 +42,8 @@ const TABLE_IN_SCRIPT: &str = "the table";
 #[derive(Clone, Default)]
 pub(super) struct Batch {
     submissions: Vec<Submission>,
-    /// If it is there, the world stands still at the script's start, and this has the clock.
+    /// Set if the scheduler runs alone. The world then stands still at the script's start, and this value has the
+    /// clock.
     pub alone: Option<Box<SchedulerAlone>>,
     /// The errors of policies.
     messages: Vec<ScriptMessage>,
@@ -61,7 +62,7 @@ struct Needs {
 pub struct Progress {
     pub last_arrival: Nanos,
     pub to_arrive: u64,
-    /// Those that have arrived and not ended.
+    /// The number of jobs that have arrived and not ended.
     pub open: u64,
     /// Since when no Job of the cluster has had a pod on a node; `None` if one has.
     pub idle_since: Option<Nanos>,
@@ -255,7 +256,7 @@ impl<'a> JobFiles<'a> {
     fn prepare_objects(&mut self, file: &mut Submission, summary: &JobsSummary, needs: &Needs) {
         for (request, key) in &needs.claim_templates {
             let spec = serde_json::from_value(file.maker.make_claim_spec(*request)).expect("a claim's spec is valid");
-            // The meter needs it for a job that is held before the API server has the template.
+            // Give the meter the template now, because a job may be held before the API server has the template.
             self.session.observer.meter.set_claim_template(key, &spec);
             if let Some(alone) = &mut self.session.batch.alone {
                 alone.add_claim_template(key.clone(), spec);

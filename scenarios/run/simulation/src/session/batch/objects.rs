@@ -37,7 +37,8 @@ fn write_bytes(bytes: u64) -> String {
 }
 
 impl Maker {
-    /// Names decide ties between nodes, so they must not depend on titles or empty rows, as the line does.
+    /// Names a Job after its number, and not after its line. Names decide ties between nodes, so they must not depend
+    /// on titles or empty rows.
     pub fn name_job(&self, row: &JobRow) -> Key {
         let namespace = self.template.as_ref().and_then(|template| template.find_namespace(&row.group));
         Key::new(namespace.as_deref().unwrap_or(NAMESPACE), &format!("{}-{}", self.name, row.number))
@@ -86,7 +87,8 @@ impl Maker {
         })
     }
 
-    /// Those of the Job and of its pods. A group that no label can hold is only in the Job's annotation.
+    /// The labels of the Job and of its pods. A group that is not a valid label value appears only in the Job's
+    /// annotation.
     fn make_labels(&self, row: &JobRow) -> Labels {
         let mut labels = Labels::new();
         labels.insert(FILE_LABEL.into(), self.name.clone());

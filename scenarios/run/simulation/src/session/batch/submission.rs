@@ -46,7 +46,7 @@ pub(super) struct Submission {
     unprepared: usize,
     agent: Agent,
     sent: u64,
-    /// Why it has stopped.
+    /// Why the submission has stopped.
     pub error: Option<Diagnostic>,
     has_policy_failed: bool,
 }
@@ -56,7 +56,7 @@ struct Creation {
     kind: Kind,
     key: Key,
     manifest: Arc<Value>,
-    /// Of the row, for a Job.
+    /// For a Job, the line of its row.
     line: Option<usize>,
     /// Whether an earlier attempt may have created the object.
     is_repeated: bool,
@@ -102,7 +102,8 @@ impl Submission {
         self.unprepared = self.unsent.len();
     }
 
-    /// When it next has something to do; `None` if it is done, or waits for replies or for the end of a job.
+    /// When the submission next has something to do. `None` if it is done, or waits for replies or for the end of a
+    /// job.
     pub fn find_next_step(&self) -> Option<Nanos> {
         if self.error.is_some() || self.has_policy_failed {
             return None;
@@ -216,7 +217,7 @@ impl Submission {
         true
     }
 
-    /// Notes that the job of a line starts, with which the jobs of all files have this number of pods.
+    /// Notes that the job of a line starts. `pods` is the number of pods that the jobs of all files have with this job.
     pub fn count_start(&mut self, line: usize, pods: u64) {
         if self.admission.is_none() {
             self.to_arrive -= 1;

@@ -24,8 +24,8 @@ const SET_BY_ROWS: [&str; 10] = [
     "/spec/template/spec/resources",
 ];
 
-/// What has the same effect without the rest of the cluster. Affinities between pods are not among these, because they
-/// may select by labels that only the API server adds.
+/// The fields that have the same effect if only the scheduler runs. Affinities between pods are not among them, because
+/// they may select by labels that only the API server adds.
 const WITH_SCHEDULER_ALONE: [&str; 13] = [
     "/apiVersion",
     "/kind",

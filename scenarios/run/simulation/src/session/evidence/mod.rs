@@ -41,7 +41,7 @@ pub fn collect_evidence(session: &Session) -> Evidence {
     keep_newest(&mut evidence.last_lines, |line| line.at);
     hide_values(&mut evidence, session);
 
-    // The script itself has named the Service of a stream.
+    // Streams need no hiding, because the script itself has named their Services.
     evidence.failed_requests.extend(streams::list_of_streams(session, &failed));
     keep_newest(&mut evidence.failed_requests, |failed| failed.last);
     evidence

@@ -93,7 +93,7 @@ fn is_serving(conditions: &EndpointConditions) -> bool {
 /// The position of a slice's TCP port in `spec.ports`, and its number in the pods.
 fn find_port(service: &Object, port: &EndpointPort) -> Option<(usize, u16)> {
     let spec = service.as_resource::<Service>()?.api.spec.as_ref()?;
-    // The clients of a headless Service choose the port themselves.
+    // Skip a headless Service, because its clients choose the port themselves.
     if spec.cluster_ip.as_deref() == Some("None") || port.protocol.as_deref().unwrap_or("TCP") != "TCP" {
         return None;
     }

@@ -30,7 +30,7 @@ impl Observer {
     pub(super) fn secret_written(&mut self, object: &Arc<Object>) {
         let Object::Secret(secret) = &**object else { return };
         let size = secret.api.data.iter().flatten().map(|(_, value)| value.0.len()).sum();
-        // Only the values are read, so one list of versions serves all Secrets.
+        // Store all Secrets under one key, because only their values are read.
         if size > 0 {
             Arc::make_mut(&mut self.secrets).write(self.account.end, "", object, size);
         }

@@ -67,7 +67,7 @@ struct Running {
 #[derive(Clone)]
 struct Started {
     key: CallId,
-    /// The request of the reader's machine that waits for it.
+    /// The request of the reader's machine that waits for this program.
     request: u64,
     typed: Option<ProcessId>,
     command: Command,

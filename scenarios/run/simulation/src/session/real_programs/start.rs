@@ -17,7 +17,7 @@ use crate::session::workstation::Invocation;
 use crate::session::{CallId, Session};
 
 impl Session {
-    /// `request` is that of the reader's machine.
+    /// `request` is the number of the request with which the reader's machine has started the program.
     pub(in crate::session) fn start_real_program(
         &mut self,
         request: u64,

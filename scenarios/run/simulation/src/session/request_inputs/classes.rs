@@ -38,7 +38,8 @@ pub(super) fn read_service_class(spec: &ServiceSpec) -> Class {
     Class { controller: spec.load_balancer_class.clone(), ..Class::named(name) }
 }
 
-/// `None` for a binding that the controller has made for a route or a Service, which shows that load balancer itself.
+/// `None` for a binding that the controller has made for a route or a Service, because that route or Service already
+/// leads to the load balancer.
 pub(super) fn read_binding_class(binding: &Object) -> Option<Class> {
     if binding.meta().labels.iter().any(|(key, _)| key.contains("k8s.aws") && key.contains("/stack")) {
         return None;

@@ -129,7 +129,7 @@ impl Planner<'_> {
         Some(Used { entrance: self.describe_entrance(row, service), streams: Vec::new() })
     }
 
-    /// `None` in the same case.
+    /// `None` for a load balancer that sends to any node, where kube-proxy chooses the pod.
     fn find_entrance_of_address(&self, service: &Object, spec: &ServiceSpec, port: &ServicePort) -> Option<Used> {
         let signs = read_signs(Serves::Service, vec![read_service_class(spec)], service, port);
         let row = find_load_balancer(&self.policy.load_balancers, &signs)?;

@@ -59,7 +59,7 @@ pub(in crate::session) struct Client {
     rest: Option<Rest>,
     /// When its command in a container gets what was typed last.
     typed: Option<Instant>,
-    /// What it does with files, if the machine keeps a journal.
+    /// What the client does with files, if the machine keeps a journal.
     uses: Option<Uses>,
 }
 
@@ -100,7 +100,7 @@ impl Client {
         Client { caller, command: None, node: 0, cwd: String::new(), rest: Some(rest), typed: None, uses: None }
     }
 
-    /// Its node and directory, if it was called on the reader's machine.
+    /// The client's node and directory, if it was called on the reader's machine.
     pub(super) fn directory(&self) -> Option<(u32, String)> {
         matches!(self.caller, Caller::Program(_)).then(|| (self.node, self.cwd.clone()))
     }

@@ -8,11 +8,11 @@ use kubectl::clean_path;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DataFlow {
-    /// What the command has read before it has replaced the content itself.
+    /// The stores that the command has read, unless it had replaced their content first.
     pub inputs: BTreeSet<Store>,
-    /// What it has left for later commands.
+    /// The stores that the command has written for later commands.
     pub outputs: BTreeMap<Store, Stored>,
-    /// What it has replaced, if only for a subshell.
+    /// The stores whose content the command has replaced, even if only within a subshell.
     replaced: BTreeSet<Store>,
 }
 
@@ -35,7 +35,7 @@ pub(super) enum Side {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Stored {
-    /// A value that it had before it has started a program or read anything.
+    /// A value that the command had before it started any program or read anything.
     Constant,
     Computed,
     /// An addition to the earlier content.

@@ -21,7 +21,8 @@ const MAX_KEPT: usize = 32;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CommandFacts {
-    /// What its programs have said for wavetank: on the reader's machine, in a container, or in a log that it read.
+    /// The notices of the command's programs: on the reader's machine, in a container, or in a log that the command
+    /// read.
     pub notices: Vec<Notice>,
     /// Its calls of kubectl that have failed.
     pub failures: Vec<KubectlFailure>,

@@ -36,7 +36,7 @@ pub(super) struct Network<'a> {
 pub(super) enum Route {
     /// It is answered at once.
     Reply(Reply),
-    /// The session has nothing to do for it.
+    /// The session has nothing to do for the request.
     Ignored,
     /// It is under way to an address of the cluster, which may be that of the API server.
     SentToCluster,

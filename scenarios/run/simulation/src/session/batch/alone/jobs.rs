@@ -24,10 +24,10 @@ pub(super) struct RunningJob {
     labels: Arc<Labels>,
     owners: Arc<[OwnerReference]>,
     duration: Duration,
-    /// The number of pods that still have to succeed, and how many of those do not exist.
+    /// `left` is the number of pods that still have to succeed, and `missing` is how many of them do not exist.
     left: u32,
     missing: u32,
-    /// The number of pods that it has had, for their names.
+    /// The number of pods that were created so far. It numbers their names.
     created: u32,
     /// The number of failures since the last success.
     failures: u32,
@@ -77,7 +77,7 @@ impl SchedulerAlone {
         self.plan(self.jobs[&find_job(&pod.meta)].duration, Due::Success(pod.meta.key()));
     }
 
-    /// Does nothing if the pod has already ended in the other way.
+    /// Ends a pod as succeeded or failed. Does nothing if the pod is already gone, for example after a preemption.
     pub(super) fn end_pod(&mut self, key: &Key, has_succeeded: bool, meter: &mut Meter) {
         let Some(object) = self.remove_pod(key, meter) else { return };
         let pod = object.as_pod().expect("only pods are stored as pods");

@@ -33,7 +33,8 @@ use crate::session::Session;
 #[derive(Clone)]
 pub(in crate::session) struct SchedulerAlone {
     scheduler: Scheduler,
-    /// What the scheduler has got last. A script's plugin changes that of the world.
+    /// The configuration that the scheduler got last. A script's plugin changes the world's configuration, which then
+    /// differs from this copy.
     configuration: Arc<SchedulerConfiguration>,
     zero: Instant,
     now: Instant,
@@ -116,7 +117,8 @@ impl SchedulerAlone {
             templates: Lookup::default(),
             jobs: Lookup::default(),
         };
-        // The start reads whether there is an election, so it must come before any other configuration.
+        // Start the scheduler before it gets any other configuration, because the start reads whether there is an
+        // election.
         alone.pass_to_scheduler(SchedulerEvent::Start, world);
         alone
     }
