@@ -268,6 +268,26 @@ fn with_real_python_the_faults_of_a_script_reach_its_controller() {
 
 #[test]
 #[ignore = "needs Python"]
+fn with_real_python_the_handle_of_a_fault_at_a_write_ends_it() {
+    let folder = prepare("ended", &[]);
+    folder.write(
+        "s.rhai",
+        r#"cluster();
+        let op = real_controller("op", "python3 tenants.py none");
+        fail_write(op, "create secrets/fruit", "crash").end();
+        let fault = fail_write(op, "create secrets/fruit", "long-crash");
+        kubectl("create -f fruit.yaml");
+        wait("secret/fruit", "created", "30s");
+        run_for("1s");
+        fault.end();
+        expect_within("30s", || get("configmap/fruit").data != (), "the controller goes on");"#,
+    );
+    let outcome = folder.run("run s.rhai --allow-controller python3 --format transcript");
+    outcome.ends(0).says("↯ cancelled: controller/op: create secrets/fruit").says("↯ controller/op is started");
+}
+
+#[test]
+#[ignore = "needs Python"]
 fn with_real_python_serve_starts_a_controller_that_ctl_can_crash() {
     let folder = prepare("served", &[]);
     let wavetank = env!("CARGO_BIN_EXE_wavetank");

@@ -3,50 +3,13 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use script::functions::{self, Function, Repair};
 use simulation::duration;
 use simulation::session::Nanos;
 
 use super::reductions::replaced;
 use super::tokens::{Token, blocks, items, partner, statements};
 
-/// Functions that break something, with the one that repairs it by name. The `end` of its handle does so, too.
-const FAULTS: [(&str, &str); 33] = [
-    ("crash", "restart"),
-    ("terminate", "restart"),
-    ("shutdown", "restart"),
-    ("hang", "resume"),
-    ("partition", "heal"),
-    ("cut", "heal"),
-    ("packet_loss", "heal"),
-    ("slow_link", "heal"),
-    ("pod_network_down", "heal"),
-    ("slow_cpu", "heal"),
-    ("full_disk", "heal"),
-    ("disk", "heal"),
-    ("clock_skew", "heal"),
-    ("watch_delay", "heal"),
-    ("watch_drop", "heal"),
-    ("node_pressure", "node_relief"),
-    ("volume_grows", "heal"),
-    ("volume_down", "heal"),
-    ("device_down", "heal"),
-    ("health", "health"),
-    ("registry_down", "registry_up"),
-    ("registry_slow", "registry_up"),
-    ("registry_limited", "registry_up"),
-    ("registry_lacks", "registry_up"),
-    ("remove_static_pod", "restore_static_pod"),
-    ("webhook_down", "webhook_up"),
-    ("webhook_slow", "webhook_up"),
-    ("kill_container", ""),
-    ("certificates_expire", ""),
-    ("api_server", ""),
-    ("chaos", ""),
-    ("during", ""),
-    ("add_node", ""),
-];
-/// Functions whose handles have an `end`, too.
-const NO_FAULTS: [&str; 5] = ["api_clients", "calls", "load", "traffic", "start"];
 /// Verbs of kubectl that disturb what runs.
 const VERBS: [&str; 7] = ["cordon", "delete", "drain", "rollout", "scale", "taint", "uncordon"];
 /// Functions with commands.
@@ -91,12 +54,14 @@ pub(super) fn is_call(tokens: &[Token], at: usize) -> bool {
         && !at.checked_sub(1).is_some_and(|before| tokens[before].is("fn"))
 }
 
+/// Whether a function is a fault, or a lasting change that is moved like a fault.
 fn is_fault(name: &Token) -> bool {
-    FAULTS.iter().any(|(fault, _)| name.is(fault))
+    functions::find(&name.text).is_some_and(Function::disturbs)
 }
 
 fn is_repair(tokens: &[Token], name: usize) -> bool {
-    FAULTS.iter().any(|(_, repair)| tokens[name].is(repair)) || ends_fault(tokens, name)
+    let mut repairs = functions::all().filter_map(|function| function.repair()?.function_name());
+    repairs.any(|repair| tokens[name].is(repair)) || ends_fault(tokens, name)
 }
 
 /// Where a call begins, with the cluster before it: at the `c` of `c.crash(…)`.
@@ -125,7 +90,8 @@ fn source(tokens: &[Token], name: &str, before: usize) -> Option<usize> {
 /// Whether a call is the `end` of a fault, and not that of a load, traffic or a process.
 fn ends_fault(tokens: &[Token], name: usize) -> bool {
     let source = ended(tokens, name).and_then(|variable| source(tokens, variable, name));
-    tokens[name].is("end") && !source.is_some_and(|at| NO_FAULTS.iter().any(|it| tokens[at].is(it)))
+    let function = source.and_then(|at| functions::find(&tokens[at].text));
+    tokens[name].is("end") && !function.is_some_and(Function::starts_activity)
 }
 
 /// Whether a command that disturbs something begins here.
@@ -211,10 +177,14 @@ pub(super) fn unrepaired(tokens: &[Token]) -> BTreeSet<String> {
     let calls: Vec<usize> = (0..tokens.len()).filter(|at| is_call(tokens, *at)).collect();
     let mut found = BTreeSet::new();
     for (number, name) in calls.iter().copied().enumerate() {
-        let fault = FAULTS.iter().find(|(fault, repair)| tokens[name].is(fault) && !repair.is_empty());
-        let Some((fault, repair)) = fault else { continue };
-        let repairs =
-            |later: &usize| tokens[*later].is(repair) && (first(*later).is_none() || first(*later) == first(name));
+        let fault = &*tokens[name].text;
+        let repair = match functions::find(fault).and_then(Function::repair) {
+            None | Some(Repair::Needless) => continue,
+            Some(repair) => repair.function_name(),
+        };
+        let repairs = |later: &usize| {
+            repair == Some(&*tokens[*later].text) && (first(*later).is_none() || first(*later) == first(name))
+        };
         // A handle that is not in a variable of its own, such as one in a list, may be that of any such `end`.
         let is_kept = call_start(tokens, name)
             .checked_sub(1)
@@ -283,7 +253,7 @@ mod tests {
         );
         let found: Vec<String> = faults(&all).iter().map(|fault| all[fault.tokens.start].text.to_string()).collect();
         assert_eq!(found, ["pod_network_down", "certificates_expire", "api_server"]);
-        assert_eq!(unrepaired(&all).len(), 1);
+        assert_eq!(unrepaired(&all).len(), 3);
     }
 
     #[test]

@@ -12,6 +12,8 @@
 mod attempt;
 #[doc(hidden)]
 pub mod controller;
+#[cfg(test)]
+mod fault_tests;
 mod faults;
 mod layout;
 mod reductions;

@@ -25,7 +25,7 @@ pub enum Receiver {
     Value,
 }
 
-/// The chapters of the reference.
+/// What functions are about. The reference divides some groups into several chapters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Group {
     /// Making the cluster, settings.
@@ -50,11 +50,120 @@ pub enum Group {
     Prose,
 }
 
+/// The chapters of the reference, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Chapter {
+    Cluster,
+    Commands,
+    Etcd,
+    Time,
+    Waiting,
+    Objects,
+    Explanations,
+    Checks,
+    Load,
+    Faults,
+    Processes,
+    Network,
+    Containers,
+    OtherFaults,
+    Repairs,
+    Controllers,
+    Prose,
+    Sessions,
+}
+
+impl Chapter {
+    const fn group(self) -> Group {
+        match self {
+            Chapter::Cluster => Group::Cluster,
+            Chapter::Commands | Chapter::Sessions => Group::Commands,
+            Chapter::Etcd => Group::Etcd,
+            Chapter::Time => Group::Time,
+            Chapter::Waiting => Group::Waiting,
+            Chapter::Objects | Chapter::Explanations => Group::Objects,
+            Chapter::Checks => Group::Checks,
+            Chapter::Load
+            | Chapter::Faults
+            | Chapter::Processes
+            | Chapter::Network
+            | Chapter::Containers
+            | Chapter::OtherFaults
+            | Chapter::Repairs => Group::Faults,
+            Chapter::Controllers => Group::Controllers,
+            Chapter::Prose => Group::Prose,
+        }
+    }
+}
+
+/// The type of a function's result. The unit tests of this package compare it with the result of every call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Returns {
+    Nothing,
+    /// Different types for different arguments, or a type that editors do not know.
+    Any,
+    Bool,
+    Float,
+    Text,
+    Array,
+    Map,
+    /// A map with fixed fields, such as the result of a command.
+    Record,
+    /// A record for some arguments, and another type for others.
+    RecordOrOther,
+    /// A copy of an object of the cluster, or `()`.
+    Object,
+    /// Copies of objects of the cluster.
+    Objects,
+    Cluster,
+    Copy,
+    Process,
+    Traffic,
+    Load,
+    Clients,
+    /// The handle of a fault. This result is what makes a function a fault, which `explore` moves in time.
+    Fault(Repair),
+}
+
+/// What ends a fault besides the `end` of its handle: in most cases, the function of that name.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Repair {
+    Heal,
+    Health,
+    NodeRelief,
+    RegistryUp,
+    Restart,
+    RestoreStaticPod,
+    Resume,
+    WebhookUp,
+    /// No function ends the fault by name.
+    HandleOnly,
+    /// The fault ends by itself.
+    Needless,
+}
+
+impl Repair {
+    pub fn function_name(self) -> Option<&'static str> {
+        match self {
+            Repair::Heal => Some("heal"),
+            Repair::Health => Some("health"),
+            Repair::NodeRelief => Some("node_relief"),
+            Repair::RegistryUp => Some("registry_up"),
+            Repair::Restart => Some("restart"),
+            Repair::RestoreStaticPod => Some("restore_static_pod"),
+            Repair::Resume => Some("resume"),
+            Repair::WebhookUp => Some("webhook_up"),
+            Repair::HandleOnly | Repair::Needless => None,
+        }
+    }
+}
+
 /// A function of the script language, with its text for the reference.
 pub struct Function {
     /// Its name.
     pub name: &'static str,
-    /// Its chapter.
+    /// Its subject.
     pub group: Group,
     /// The ways to call it.
     pub signatures: &'static [&'static str],
@@ -65,7 +174,49 @@ pub struct Function {
     pub(crate) receiver: Receiver,
     /// Numbers of arguments, the receiver not counted.
     pub(crate) arity: RangeInclusive<usize>,
+    pub(crate) chapter: Chapter,
+    pub(crate) returns: Returns,
+    /// Whether it changes the cluster for good. That is no fault and has no handle, but `explore` moves it too.
+    pub(crate) is_lasting_change: bool,
     pub(crate) run: fn(&Call<'_>) -> Fallible<Dynamic>,
+}
+
+impl Function {
+    /// The base of a row, which adds the name, the texts and the arguments. The group follows from the chapter, so a
+    /// row states its group only if the function is documented beside those of another group.
+    pub(crate) const fn new(chapter: Chapter, returns: Returns, run: fn(&Call<'_>) -> Fallible<Dynamic>) -> Function {
+        Function {
+            name: "",
+            group: chapter.group(),
+            signatures: &[],
+            summary: "",
+            example: "",
+            receiver: Receiver::None,
+            arity: 0..=0,
+            chapter,
+            returns,
+            is_lasting_change: false,
+            run,
+        }
+    }
+
+    /// How the fault ends that this function starts. `None` if the function is no fault.
+    #[doc(hidden)]
+    pub fn repair(&self) -> Option<Repair> {
+        if let Returns::Fault(repair) = self.returns { Some(repair) } else { None }
+    }
+
+    /// Whether the function is a fault or a lasting change of the cluster.
+    #[doc(hidden)]
+    pub fn disturbs(&self) -> bool {
+        self.repair().is_some() || self.is_lasting_change
+    }
+
+    /// Whether `end` on the result stops a load, traffic or a process.
+    #[doc(hidden)]
+    pub fn starts_activity(&self) -> bool {
+        matches!(self.returns, Returns::Process | Returns::Traffic | Returns::Load | Returns::Clients)
+    }
 }
 
 /// A call in progress.

@@ -10,14 +10,13 @@ use simulation::session::effects::Record;
 use wavetank_reports::account::allocation::{Allocation, Jobs, ResourceShare, Waits, to_percent};
 use wavetank_reports::account::{Account, Count, Nanos, Service, Traffic, WaitCause, Workload};
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_script;
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "account",
-    group: Group::Objects,
     signatures: &["account()", "account(from)", "account(from, to)"],
     summary: "Returns a map that summarizes what happened in a period of the run. The data comes from the \
         [account](files.md#the-account), which is wavetank's summary of the run. `from` and `to` are measured from \
@@ -57,7 +56,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         expect(account(\"1m\").workloads[\"deployment/web\"].fewest_available > 0, \"web stays available\");",
     receiver: Receiver::Cluster,
     arity: 0..=2,
-    run: account,
+    ..Function::new(Chapter::Objects, Returns::Record, account)
 }];
 
 /// The part of a run that is asked for.

@@ -1,14 +1,12 @@
 //! The API servers: their size, pods that are their clients, and certificates that expire.
 
-use diagnostics::Diagnostic;
 use rhai::{Dynamic, Engine, Map};
-use simulation::duration;
 use simulation::session::Actions;
 use simulation::transcript::Kind;
-use wavetank_engine::kernel::Duration;
-use wavetank_engine::world::{ApiClientsFigures, CERTIFICATE_LIFETIME};
+use wavetank_engine::world::ApiClientsFigures;
 
-use super::{Call, Function, Group, Receiver};
+use super::endings::begin;
+use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::clusters::ClusterNumber;
@@ -25,7 +23,6 @@ pub(super) const FUNCTIONS: &[Function] = &[API_CLIENTS, API_SERVER, CERTIFICATE
 
 const API_CLIENTS: Function = Function {
     name: "api_clients",
-    group: Group::Faults,
     signatures: &["api_clients(target, #{ … })"],
     summary: "Makes each running pod of a [target](#targets) send requests to the API server, until you call `.end()` \
         on the returned handle. Pods that start later are included. Each pod authenticates as its ServiceAccount, so \
@@ -43,46 +40,39 @@ const API_CLIENTS: Function = Function {
         print(`${clients.answered} lists by ${clients.running} pods`);",
     receiver: Receiver::Cluster,
     arity: 2..=2,
-    run: api_clients,
+    ..Function::new(Chapter::Load, Returns::Clients, api_clients)
 };
 
 const API_SERVER: Function = Function {
     name: "api_server",
-    group: Group::Faults,
     signatures: &["api_server(#{ … })"],
     summary: "Changes the CPU, memory or other capacity settings of all API servers immediately, without a restart. \
-        Settings that you leave out keep their values. To set them from the start, pass the same map as the option \
-        `api_server` of [`cluster`](#cluster).",
+        Settings that you leave out keep their values. When the fault ends, the earlier values apply again. To set \
+        them from the start, pass the same map as the option `api_server` of [`cluster`](#cluster).",
     example: "api_server(#{ cpu: 8, memory: \"32Gi\" });",
     receiver: Receiver::Cluster,
     arity: 1..=1,
-    run: |call| {
+    ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::HandleOnly), |call| {
         let size = to_json(call.arg(0)?).map_err(Problem::new)?;
-        super::faults::act(call, |session| Actions::of(session).resize_api_servers(&size))
-    },
+        begin(call, |session| Actions::of(session).resize_api_servers(&size))
+    })
 };
 
 const CERTIFICATES_EXPIRE: Function = Function {
     name: "certificates_expire",
-    group: Group::Faults,
     signatures: &["certificates_expire(duration)"],
     summary: "Makes the certificates of the control plane expire after `duration`. From then on, kubectl, the \
-        controller manager and the scheduler cannot connect to the API server, but pods keep running. To recover, run \
-        `kubeadm certs renew all`, and restart the controller manager and the scheduler.",
+        controller manager and the scheduler cannot connect to the API server, but pods keep running. To recover as an \
+        administrator would, run `kubeadm certs renew all`, and restart the controller manager and the scheduler. \
+        `.end()` is a shortcut: it gives every component a certificate for another year, without a restart.",
     example: "certificates_expire(\"10s\");\nrun_for(\"15s\");\n\
         expect(kubectl(\"get nodes\").code != 0, \"kubectl is locked out\");",
     receiver: Receiver::Cluster,
     arity: 1..=1,
-    run: |call| {
+    ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::HandleOnly), |call| {
         let after = call.duration(0)?;
-        super::faults::act(call, |session| {
-            if after > CERTIFICATE_LIFETIME.as_nanos() {
-                return Err(Diagnostic::new("certificates are valid for at most one year, 8760h"));
-            }
-            session.world_mut().expire_certificates(Duration::from_nanos(after));
-            Ok(format!("the certificates of the control plane expire in {}", duration::text(after)))
-        })
-    },
+        begin(call, |session| Actions::of(session).expire_certificates(after))
+    })
 };
 
 /// `clients.running` and so on.

@@ -12,14 +12,13 @@ use wavetank_reports::drawing::figure::Figure;
 use wavetank_reports::font::MissingGlyphs;
 
 use super::futures;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::{Chart, Host, borrow};
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "chart",
-    group: Group::Prose,
     signatures: &["chart()", "chart(#{…})"],
     summary: "Draws a figure of the run so far, saves it in `files/` in the run's output folder, and returns the name \
         of the file. The map [describes the figure](figures.md) with keys such as `title`, `rows`, `from`, `to`, \
@@ -33,7 +32,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     example: "chart(#{ kind: \"cascade\", of: \"deployment/web\", size: \"half-slide\" });",
     receiver: Receiver::Cluster,
     arity: 0..=1,
-    run: chart,
+    ..Function::new(Chapter::Prose, Returns::Text, chart)
 }];
 
 /// The keys that `chart` handles itself. All other keys belong to the figure's description.

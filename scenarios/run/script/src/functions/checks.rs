@@ -5,7 +5,7 @@ use simulation::duration;
 use simulation::session::effects::{Request, note_waited};
 
 use super::effects::check_condition;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::errors::{Fallible, Problem};
 use crate::host::{Plan, borrow, text};
 use crate::polling::{EmptyLists, Polled, poll};
@@ -15,18 +15,16 @@ use crate::words::one_line;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "expect",
-        group: Group::Checks,
         signatures: &["expect(condition, message)"],
         summary: "Checks that a condition is true now. `message` describes what you expect. If the condition is false, \
             the script continues, but the run ends with exit code 1. Returns whether the condition was true.",
         example: "expect(pods().filter(|p| p.ready).len() == 3, \"all three replicas are ready\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: expect,
+        ..Function::new(Chapter::Checks, Returns::Bool, expect)
     },
     Function {
         name: "expect_within",
-        group: Group::Checks,
         signatures: &["expect_within(timeout, condition, message)", "expect_within(condition, message, timeout)"],
         summary: "Runs the simulation until a condition is true, and fails if that does not happen within the timeout. \
             The condition is a closure, which wavetank evaluates whenever an object changes. Returns whether the \
@@ -37,7 +35,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "expect_within(\"30s\", || pods().filter(|p| p.ready).len() == 3, \"all three pods are ready\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
-        run: expect_within,
+        ..Function::new(Chapter::Checks, Returns::Bool, expect_within)
     },
 ];
 

@@ -3,7 +3,7 @@
 use rhai::Dynamic;
 use simulation::session::Session;
 
-use super::{Call, Cluster, Function, Group, Receiver};
+use super::{Call, Chapter, Cluster, Function, Receiver, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -12,7 +12,6 @@ use crate::settings;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "cluster",
-        group: Group::Cluster,
         signatures: &["cluster(#{ … })", "cluster()"],
         summary: "Starts a simulated cluster, waits until it is idle, and returns it. The script's virtual time starts \
             at zero at that moment. A script can create only one cluster.\n\n\
@@ -22,18 +21,17 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let c = cluster(#{ nodes: 3, etcd: 3, profile: \"laptop\" });",
         receiver: Receiver::None,
         arity: 0..=1,
-        run: cluster,
+        ..Function::new(Chapter::Cluster, Returns::Cluster, cluster)
     },
     Function {
         name: "setting",
-        group: Group::Cluster,
         signatures: &["setting(name, default)"],
         summary: "Declares a parameter of the script and returns its value. The value is `default`, unless you set \
             another on the command line with `--set name=value`. That value must have the same type as the default.",
         example: "let replicas = setting(\"replicas\", 5);",
         receiver: Receiver::None,
         arity: 2..=2,
-        run: setting,
+        ..Function::new(Chapter::Cluster, Returns::Any, setting)
     },
 ];
 

@@ -6,7 +6,7 @@ use serde_json::Value;
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 
-use super::{Call, Function, Group, Handle, Receiver};
+use super::{Call, Chapter, Function, Handle, Receiver, Returns};
 use crate::convert::to_json;
 use crate::drive::{pass_until_exit, poll};
 use crate::errors::{Fallible, Problem};
@@ -17,7 +17,6 @@ use crate::words::{CommandLine, Program, command_line, dedent, undent};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "kubectl",
-        group: Group::Commands,
         signatures: &["kubectl(command)", "kubectl(command, stdin)"],
         summary: "Runs a kubectl command, waits for it to finish, and returns `#{ code, stdout, stderr }`. The command \
             is split into words as in a shell, so you can use quotes. You may leave out the leading `kubectl`. Pass \
@@ -31,33 +30,30 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let answer = kubectl(\"get deployment web\");\nexpect(answer.code == 0, \"the API server answers\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: kubectl,
+        ..Function::new(Chapter::Commands, Returns::Record, kubectl)
     },
     Function {
         name: "apply",
-        group: Group::Commands,
         signatures: &["apply(yaml)", "apply(#{ … })"],
         summary: "Runs `kubectl apply -f -` with a manifest. The manifest is a YAML string, a map, or a list of maps. \
             You can indent a YAML string: wavetank removes the indentation that all its lines share.",
         example: "apply(`\n    apiVersion: v1\n    kind: Namespace\n    metadata:\n      name: shop\n`);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: apply,
+        ..Function::new(Chapter::Commands, Returns::Record, apply)
     },
     Function {
         name: "kubectl_for",
-        group: Group::Commands,
         signatures: &["kubectl_for(duration, command)", "kubectl_for(command, duration)"],
         summary: "Runs kubectl in the foreground for `duration`, and then stops it as Ctrl-C does. Use it for commands \
             that do not exit, such as `get --watch`. Returns `#{ code, stdout, stderr }`.",
         example: "kubectl_for(\"10s\", \"get deployment web -w\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: kubectl_for,
+        ..Function::new(Chapter::Commands, Returns::Record, kubectl_for)
     },
     Function {
         name: "start",
-        group: Group::Commands,
         signatures: &["start(command)", "start(command, stdin)"],
         summary: "Starts kubectl in the background and returns the process. If the command begins with `etcdctl`, it \
             starts etcdctl instead. The output appears in the transcript, marked with the number of the process, such \
@@ -69,18 +65,17 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(watch.output.contains(\"NAME\"), \"the watch has printed\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: start,
+        ..Function::new(Chapter::Commands, Returns::Process, start)
     },
     Function {
         name: "stop",
-        group: Group::Commands,
         signatures: &["process.stop()", "load.stop()"],
         summary: "Stops a background process that [`start`](#start) returned, or a running [`load`](#load) or \
             [`traffic`](#traffic). [`end`](#end) does the same.",
         example: "let watch = start(\"get service web -w\");\nrun_for(\"5s\");\nwatch.stop();",
         receiver: Receiver::Value,
         arity: 1..=1,
-        run: stop,
+        ..Function::new(Chapter::Commands, Returns::Nothing, stop)
     },
 ];
 

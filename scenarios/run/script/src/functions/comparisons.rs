@@ -9,7 +9,7 @@ use simulation::session::effects::note_waited;
 
 use super::checks::record;
 use super::field_reads::{fill_omitted, find_type};
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::{to_json, to_script};
 use crate::drive::{Test, pass_until};
 use crate::effects::freshness::Subject;
@@ -26,18 +26,16 @@ use crate::words::one_line;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "expect_eq",
-        group: Group::Checks,
         signatures: &["expect_eq(found, expected)", "expect_eq(found, expected, message)"],
         summary: "Checks that two values are equal now. If they differ, the transcript shows both values and the \
             script continues, but the run ends with exit code 1. Returns whether the values were equal.",
         example: "expect_eq(pods(\"deployment/web\").len(), 3, \"web has three pods\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: expect_eq,
+        ..Function::new(Chapter::Checks, Returns::Bool, expect_eq)
     },
     Function {
         name: "expect_match",
-        group: Group::Checks,
         signatures: &["expect_match(object, #{ … })", "expect_match(target, #{ … }, timeout)"],
         summary: "Checks that an object has the given fields and values. \
             The object is a [target](#targets) such as `\"deployment/web\"`, or a value of the script. The expected \
@@ -55,7 +53,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect_match(\"deployment/web\", #{ status: #{ readyReplicas: 5, conditions: [#{ type: \"Available\" }] } }, \"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: expect_match,
+        ..Function::new(Chapter::Checks, Returns::Bool, expect_match)
     },
 ];
 

@@ -7,7 +7,7 @@ use serde_json::Value;
 use simulation::spec::controllers as spec;
 use simulation::transcript::Kind;
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::closures::{Closures, Role};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
@@ -16,7 +16,6 @@ use crate::host::{Host, borrow, no_cluster};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "controller",
-        group: Group::Controllers,
         signatures: &["controller(name, #{ … })"],
         summary: "Starts a custom controller that is written in the script. The controller runs as the process \
             `controller/NAME`, with its own informers, caches, connection, and work queue with back-off. You can crash \
@@ -35,11 +34,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: controller,
+        ..Function::new(Chapter::Controllers, Returns::Nothing, controller)
     },
     Function {
         name: "scheduler_plugin",
-        group: Group::Controllers,
         signatures: &["scheduler_plugin(name, #{ … })"],
         summary: "Adds a plugin that is written in the script to the scheduler. The plugin applies from the next pod \
             that is scheduled. The map has the closure `filter`, the closure `score`, or both. Each is called once for \
@@ -54,7 +52,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: scheduler_plugin,
+        ..Function::new(Chapter::Controllers, Returns::Nothing, scheduler_plugin)
     },
 ];
 

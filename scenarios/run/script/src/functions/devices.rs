@@ -3,11 +3,10 @@
 use simulation::session::Actions;
 
 use super::endings::begin;
-use super::{Function, Group, Receiver};
+use super::{Chapter, Function, Receiver, Repair, Returns};
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "device_down",
-    group: Group::Faults,
     signatures: &["device_down(node, device)"],
     summary: "Lets a [device](../guides/devices.md) of a node fail until the fault ends. Its driver gives it the \
         taint `wavetank.dev/failed:NoExecute`, so the pods that use it are deleted, and no claim gets it. A card \
@@ -19,9 +18,9 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         failure.end();",
     receiver: Receiver::Cluster,
     arity: 2..=2,
-    run: |call| {
+    ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::Heal), |call| {
         let node = call.target_text(0, "node")?;
         let device = call.text(1, "device")?;
         begin(call, |session| Actions::of(session).break_device(&node, &device))
-    },
+    })
 }];

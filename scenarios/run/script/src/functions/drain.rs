@@ -14,7 +14,7 @@ use wavetank_reports::account::Subject;
 use super::commands::{interrupt, launch, run_to_end};
 use super::effects::warn_of_refusal;
 use super::targets::node_names;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_json;
 use crate::drive::{Test, pass_until, pass_until_exit, poll};
 use crate::errors::{Fallible, Problem};
@@ -31,7 +31,6 @@ const PROTECTED: &str = "wavetank.dev/protected";
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "drain_nodes",
-        group: Group::Commands,
         signatures: &["drain_nodes(nodes)", "drain_nodes(nodes, #{ … })"],
         summary: "Runs `kubectl drain` for one node, or for a list of nodes at the same time, and returns the list of \
             the nodes that were drained. The drain also evicts pods that have an `emptyDir` volume or no controller. \
@@ -46,17 +45,16 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(drained == [\"worker-1\"], \"the node is empty\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: drain_nodes,
+        ..Function::new(Chapter::Commands, Returns::Array, drain_nodes)
     },
     Function {
         name: "shuffled",
-        group: Group::Faults,
         signatures: &["shuffled(list)"],
         summary: "Returns the list in a random order. The order depends only on the run's seed and on the list.",
         example: "let first = shuffled([\"worker-1\", \"worker-2\"])[0];\nkubectl(`cordon ${first}`);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: shuffled,
+        ..Function::new(Chapter::Processes, Returns::Array, shuffled)
     },
 ];
 

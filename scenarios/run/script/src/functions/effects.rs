@@ -4,7 +4,7 @@ use rhai::{Dynamic, FnPtr};
 use simulation::session::effects::{Line, Record, Request, has_active_fault, note_waited};
 
 use super::listing::Listing;
-use crate::call::{Call, Group};
+use crate::call::{Call, Group, Returns};
 use crate::effects::freshness::Subject;
 use crate::errors::{Fallible, Problem};
 use crate::fields::types::Type;
@@ -15,29 +15,11 @@ use crate::reading::calls::CHECKS;
 const INDIRECT: [&str; 2] = ["during", "trial"];
 /// Functions that need time to take effect, and of which the session records nothing by itself.
 const NEED_TIME: [&str; 6] = ["api_clients", "demand", "kill_container", "remove_static_pod", "start", "static_pod"];
-/// Functions that return copies of the cluster's objects.
-const RETURN_OBJECTS: [&str; 4] = ["get", "list", "nodes", "pods"];
-/// Functions that return a map with fixed fields.
-const RETURN_RESULT: [&str; 14] = [
-    "account",
-    "apply",
-    "apply_change",
-    "curl",
-    "etcdctl",
-    "etcdctl_for",
-    "etcdutl",
-    "kubectl",
-    "kubectl_for",
-    "metrics",
-    "resilience",
-    "shell",
-    "traffic_report",
-    "wait",
-];
 
 /// Runs a function, and gives its line to all that it asks of the session.
 pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.function.name;
+    let returns = call.function.returns;
     // Rhai gives a closure of the main file the source of the module that calls it, so the file cannot count.
     if CHECKS.contains(&name) {
         borrow(call.host).effects.checked_lines.extend(call.context.call_position().line());
@@ -54,12 +36,12 @@ pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
         set_line(call, None);
     }
     if has_read_cluster(call, &result) {
-        let objects = if RETURN_OBJECTS.contains(&name) { result.as_ref().ok() } else { None };
+        let objects = if matches!(returns, Returns::Object | Returns::Objects) { result.as_ref().ok() } else { None };
         borrow(call.host).note_read_of(objects.and_then(find_subject));
     }
     let mut value = result?;
     #[cfg(test)]
-    super::types::check_result(name, &value);
+    super::types::check_result(call.function, &value);
 
     if NEED_TIME.contains(&name) {
         let place = call.place();
@@ -71,7 +53,7 @@ pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
     if host.now() > began && call.function.group != Group::Commands {
         note_waited(host.session()?);
     }
-    if RETURN_RESULT.contains(&name) && value.is_map() {
+    if matches!(returns, Returns::Record | Returns::RecordOrOther) && value.is_map() {
         host.fields.types.tag(&mut value, Type::RESULT);
         host.evidence.errors.tag_result(&mut value);
     }

@@ -8,14 +8,13 @@ use simulation::transcript::Kind;
 use super::commands::stop;
 use super::load::LoadHandle;
 use super::traffic::TrafficHandle;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::errors::{Fallible, Problem};
 use crate::host::{FaultHandle, borrow};
 use crate::values::Handle;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "end",
-    group: Group::Faults,
     signatures: &["fault.end()"],
     summary: "Ends one fault. `fault` is the handle that you got when you started the fault. Other faults stay active: \
         if two faults keep a process down and you end one, the process stays down. Nothing happens if the fault is \
@@ -31,7 +30,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         outage.end();",
     receiver: Receiver::Value,
     arity: 1..=1,
-    run: end,
+    ..Function::new(Chapter::Faults, Returns::Nothing, end)
 }];
 
 /// Registers the handle. It prints like `()`, so that a script that prints a fault's result keeps its transcript.

@@ -7,7 +7,7 @@ use simulation::session::{Actions, Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 
 use super::commands::{foreground, launch, read, result, run_for};
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::drive::pass_until_exit;
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -16,7 +16,6 @@ use crate::words::{CommandLine, Program, split, stages};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "etcdctl",
-        group: Group::Etcd,
         signatures: &["etcdctl(command)", "etcdctl(command, stdin)"],
         summary: "Runs an etcdctl command, waits for it to finish, and returns `#{ code, stdout, stderr }`. The \
             command is split into words as in a shell, and you may leave out the leading `etcdctl`. The second \
@@ -32,11 +31,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(members.code == 0, \"etcd answers\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: etcdctl,
+        ..Function::new(Chapter::Etcd, Returns::Record, etcdctl)
     },
     Function {
         name: "etcdctl_for",
-        group: Group::Etcd,
         signatures: &["etcdctl_for(duration, command)", "etcdctl_for(command, duration)"],
         summary: "Runs etcdctl in the foreground for `duration`, and then stops it as Ctrl-C does. Use it for commands \
             that do not exit, such as `watch`. You can pipe the output through `grep`, `cut` and `tr`, which process \
@@ -45,11 +43,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "at(\"+1s\", || etcdctl(\"put greeting hello\"));\netcdctl_for(\"10s\", \"watch greeting\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: etcdctl_for,
+        ..Function::new(Chapter::Etcd, Returns::Record, etcdctl_for)
     },
     Function {
         name: "etcdutl",
-        group: Group::Etcd,
         signatures: &["etcdutl(command)"],
         summary: "Runs an etcdutl command and returns `#{ code, stdout, stderr }`. The supported commands are \
             `snapshot status`, `snapshot restore`, `hashkv` and `defrag`.\n\n\
@@ -59,11 +56,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "etcdctl(\"snapshot save backup.db | tail -1\");\netcdutl(\"snapshot status backup.db\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: etcdutl,
+        ..Function::new(Chapter::Etcd, Returns::Record, etcdutl)
     },
     Function {
         name: "etcd_start",
-        group: Group::Etcd,
         signatures: &["etcd_start(directory)"],
         summary: "Starts an etcd member with a simulated data directory: either a directory that `etcdutl snapshot \
             restore` has created, or the member's own directory. First stop the member that the new one replaces, for \
@@ -76,11 +72,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             etcd_start(\"new\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: etcd_start,
+        ..Function::new(Chapter::Etcd, Returns::Nothing, etcd_start)
     },
     Function {
         name: "etcd_join",
-        group: Group::Etcd,
         signatures: &["etcd_join(name, peer_url)"],
         summary: "Starts an etcd member that you have added with `etcdctl member add`. The member gets an empty data \
             directory, `NAME.etcd`. Its client port is its peer port minus one. Start the members in the order in \
@@ -91,11 +86,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             etcd_join(\"m4\", \"http://127.0.0.1:5380\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: etcd_join,
+        ..Function::new(Chapter::Etcd, Returns::Nothing, etcd_join)
     },
     Function {
         name: "curl",
-        group: Group::Etcd,
         signatures: &["curl(command)"],
         summary: "Sends an HTTP request to a local port that `kubectl port-forward` forwards, or to an etcd member. \
             The request takes no virtual time. You can pipe the output through text tools, as with `etcdctl`. Returns \
@@ -109,7 +103,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             curl(\"-s localhost:8080 | grep title\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: curl,
+        ..Function::new(Chapter::Etcd, Returns::Record, curl)
     },
 ];
 

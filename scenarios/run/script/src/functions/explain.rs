@@ -7,13 +7,12 @@ use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::trace::TraceLevel;
 use wavetank_reports::explanation::{Explanation, Score, text};
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "explain",
-    group: Group::Objects,
     signatures: &["explain(\"pod/NAME\")", "explain(\"pod/NAME\", attempt)"],
     summary: "Explains why the scheduler placed a pod on its node, or why it found no node for the pod. It prints \
         which filters rejected which nodes, how the plugins scored the remaining nodes (each score times the plugin's \
@@ -38,7 +37,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         expect(decision.scores[0].total >= decision.scores[1].total, \"the best node won\");",
     receiver: Receiver::Cluster,
     arity: 1..=3,
-    run: explain,
+    ..Function::new(Chapter::Explanations, Returns::Map, explain)
 }];
 
 fn explain(call: &Call<'_>) -> Fallible<Dynamic> {

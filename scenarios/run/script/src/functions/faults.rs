@@ -11,7 +11,7 @@ use wavetank_engine::kernel::{Duration, Trouble};
 use super::effects::{repair, tidy_up};
 use super::endings::begin;
 use super::targets::names;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -19,7 +19,6 @@ use crate::host::borrow;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "crash",
-        group: Group::Faults,
         signatures: &["crash(process)"],
         summary: "Kills a [process](#processes-and-machines), or each process of a list, with SIGKILL. Data that the \
             process has not written to disk is lost, and the process stays down until the fault ends. If the cluster \
@@ -30,11 +29,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let fault = crash(\"kubelet/worker-1\");\nrun_for(\"30s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: crash,
+        ..Function::new(Chapter::Processes, Returns::Fault(Repair::Restart), crash)
     },
     Function {
         name: "leader",
-        group: Group::Faults,
         signatures: &["leader(component)"],
         summary: "Returns the name of the [process](#processes-and-machines) that is the current leader of a \
             component. The component is `etcd`, `kube-scheduler`, `kube-controller-manager` or `controller/NAME`. It \
@@ -43,11 +41,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: leader,
+        ..Function::new(Chapter::Processes, Returns::Text, leader)
     },
     Function {
         name: "terminate",
-        group: Group::Faults,
         signatures: &["terminate(process)"],
         summary: "Stops a [process](#processes-and-machines), or each process of a list, with SIGTERM. The process \
             shuts down gracefully: for example, the scheduler releases its lease, and an etcd leader hands over to \
@@ -59,11 +56,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: terminate,
+        ..Function::new(Chapter::Processes, Returns::Fault(Repair::Restart), terminate)
     },
     Function {
         name: "restart",
-        group: Group::Faults,
         signatures: &["restart(process)"],
         summary: "Starts a process that `crash` or `terminate` has stopped, or each process of a list, and ends all \
             faults that keep the process down. `restart(\"node/worker-2\")` boots a machine, and `restart(\"zone/a\")` \
@@ -71,26 +67,26 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "terminate(\"kube-scheduler\");\nrun_for(\"10s\");\nrestart(\"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: restart,
+        ..Function::new(Chapter::Repairs, Returns::Nothing, restart)
     },
     Function {
         name: "reconfigure",
-        group: Group::Faults,
         signatures: &["reconfigure(process, #{ … })"],
         summary: "Gives new [settings](settings.md) to a kubelet or a [process](#processes-and-machines) of the control \
             plane, and restarts it with SIGTERM. The processes of a group or a list all restart now, so for a rolling \
             change, name one after the other. If the cluster was created with `like`, the flags of the control plane \
-            go into the manifests of its static pods.",
+            go into the manifests of its static pods.\n\n\
+            New settings are no fault, so the function returns no handle. To go back, call it with the earlier values.",
         example: "reconfigure(\"kube-controller-manager\", #{ \"node-monitor-grace-period\": \"2m\" });\n\
             reconfigure(\"kubelet/worker-1\", #{ kubeReserved: #{ memory: \"1Gi\" } });\n\
             run_for(\"30s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: reconfigure,
+        is_lasting_change: true,
+        ..Function::new(Chapter::Processes, Returns::Nothing, reconfigure)
     },
     Function {
         name: "hang",
-        group: Group::Faults,
         signatures: &["hang(process)"],
         summary: "Suspends a [process](#processes-and-machines), or each process of a list, as SIGSTOP does. The \
             process keeps its memory and its connections, but handles nothing, not even its own timers, until the \
@@ -102,11 +98,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let fault = hang(\"kube-scheduler\");\nrun_for(\"30s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: hang,
+        ..Function::new(Chapter::Processes, Returns::Fault(Repair::Resume), hang)
     },
     Function {
         name: "resume",
-        group: Group::Faults,
         signatures: &["resume(process)"],
         summary: "Resumes a process that `hang` has suspended, or each process of a list. The process immediately \
             handles everything that has arrived in the meantime. A leader that has lost its lease notices this when it \
@@ -114,11 +109,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "hang(\"kube-scheduler\");\nrun_for(\"5s\");\nresume(\"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: resume,
+        ..Function::new(Chapter::Repairs, Returns::Nothing, resume)
     },
     Function {
         name: "add_node",
-        group: Group::Faults,
         signatures: &["add_node(name)", "add_node(#{ … })"],
         summary: "Adds a machine to the cluster now. Its kubelet starts and registers the node. The map has the same \
             keys as an entry of `nodes` in [`cluster`](#cluster), such as `name`, `cpu`, `memory`, `pods`, `labels`, \
@@ -128,11 +122,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "add_node(#{ name: \"worker-4\", cpu: \"8\", labels: #{ disk: \"ssd\" } });\nrun_for(\"5s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: add_node,
+        is_lasting_change: true,
+        ..Function::new(Chapter::Processes, Returns::Nothing, add_node)
     },
     Function {
         name: "disk",
-        group: Group::Faults,
         signatures: &["disk(member, fsync)", "disk(member, #{ … })"],
         summary: "Changes the speed of the disk of an etcd member, such as `etcd-0`, or of several members. \
             `fsync` is the median duration of an fsync. The variation around that median stays as in the cluster's \
@@ -145,11 +139,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: disk,
+        ..Function::new(Chapter::Network, Returns::Fault(Repair::Heal), disk)
     },
     Function {
         name: "partition",
-        group: Group::Faults,
         signatures: &["partition(these, those)"],
         summary: "Cuts every network link between `these` and `those`, in both directions. Each side is the [name of a \
             process or machine](#processes-and-machines), or a list of names. Messages that are sent during the \
@@ -160,11 +153,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let fault = partition(\"etcd-0\", [\"etcd-1\", \"etcd-2\"]);\nrun_for(\"10s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: partition,
+        ..Function::new(Chapter::Network, Returns::Fault(Repair::Heal), partition)
     },
     Function {
         name: "cut",
-        group: Group::Faults,
         signatures: &["cut(from, to)"],
         summary: "Cuts the network links from `from` to `to`, in this direction only. Name the two sides as for \
             [`partition`](#partition). For pods, `cut` has the same effect as `partition`, because a connection needs \
@@ -173,11 +165,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: cut,
+        ..Function::new(Chapter::Network, Returns::Fault(Repair::Heal), cut)
     },
     Function {
         name: "packet_loss",
-        group: Group::Faults,
         signatures: &["packet_loss(these, those, share)"],
         summary: "Drops a fraction of the packets between `these` and `those`, in both directions. `share` is at least \
             0 and less than 1. As with TCP, a lost packet is sent again after 200 ms, then 400 ms and so on, at most \
@@ -186,11 +177,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
-        run: packet_loss,
+        ..Function::new(Chapter::Network, Returns::Fault(Repair::Heal), packet_loss)
     },
     Function {
         name: "slow_link",
-        group: Group::Faults,
         signatures: &["slow_link(these, those, delay)"],
         summary: "Adds a delay to everything that is sent between `these` and `those`, in each direction. Name the two \
             sides as for [`partition`](#partition).",
@@ -198,11 +188,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
-        run: slow_link,
+        ..Function::new(Chapter::Network, Returns::Fault(Repair::Heal), slow_link)
     },
     Function {
         name: "slow_cpu",
-        group: Group::Faults,
         signatures: &["slow_cpu(process, factor)"],
         summary: "Slows down a [process](#processes-and-machines), or each process of a list, so that its work takes \
             `factor` times as long as in the cluster's latency profile. In an API server, the steps of each request \
@@ -215,11 +204,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: slow_cpu,
+        ..Function::new(Chapter::Processes, Returns::Fault(Repair::Heal), slow_cpu)
     },
     Function {
         name: "full_disk",
-        group: Group::Faults,
         signatures: &["full_disk(member)"],
         summary: "Fills the disk of an etcd member, or of each member of a list. The member does not notice \
             immediately, because its write-ahead log has reserved space up to the next 64 MB, and its database reuses \
@@ -229,11 +217,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: full_disk,
+        ..Function::new(Chapter::Network, Returns::Fault(Repair::Heal), full_disk)
     },
     Function {
         name: "clock_skew",
-        group: Group::Faults,
         signatures: &["clock_skew(process, offset)"],
         summary: "Shifts the clock of a [process](#processes-and-machines), or of each process of a list. `\"+90s\"` \
             sets the clock ahead, and `\"-5m\"` sets it back. The wrong clock affects two things:\n\n\
@@ -247,11 +234,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: clock_skew,
+        ..Function::new(Chapter::Processes, Returns::Fault(Repair::Heal), clock_skew)
     },
     Function {
         name: "watch_delay",
-        group: Group::Faults,
         signatures: &["watch_delay(client, delay)"],
         summary: "Delays all watch events that a client of the API server receives, so that its view of the cluster is \
             correct but out of date. The client is `kube-scheduler`, `kube-controller-manager`, a kubelet, or \
@@ -260,11 +246,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: watch_delay,
+        ..Function::new(Chapter::Network, Returns::Fault(Repair::Heal), watch_delay)
     },
     Function {
         name: "watch_drop",
-        group: Group::Faults,
         signatures: &["watch_drop(client, when)", "watch_drop(client, when, how)"],
         summary: "Repeatedly breaks the watches of a client of the API server. If `when` is a duration such as \
             `\"30s\"`, all watches of the client break at that interval. If `when` is a probability such as `0.01`, \
@@ -278,11 +263,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: watch_drop,
+        ..Function::new(Chapter::Network, Returns::Fault(Repair::Heal), watch_drop)
     },
     Function {
         name: "heal",
-        group: Group::Faults,
         signatures: &["heal()"],
         summary: "Ends all faults of these kinds, including faults that `during` or `chaos` started:\n\n\
             * Faults of network links and of registries.\n\
@@ -295,7 +279,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             heal();",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: heal,
+        ..Function::new(Chapter::Repairs, Returns::Nothing, heal)
     },
 ];
 

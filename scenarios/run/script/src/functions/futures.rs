@@ -7,7 +7,7 @@ use verdict::outcome::{self, Outcome};
 use verdict::seeds::Verdicts;
 
 use super::effects::is_dropped;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_script;
 use crate::errors::{Fallible, Problem};
 use crate::host::{Aside, borrow};
@@ -19,7 +19,6 @@ pub(crate) struct Future(usize);
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "fork",
-        group: Group::Cluster,
         signatures: &["fork()"],
         summary: "Copies the cluster as it is now, including all work in progress, and returns the copy. The cluster \
             and the copy behave identically until you do something different in one of them. After `let other = \
@@ -29,22 +28,20 @@ pub(super) const FUNCTIONS: &[Function] = &[
             print(get(\"node/worker-1\").ready);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: fork,
+        ..Function::new(Chapter::Cluster, Returns::Copy, fork)
     },
     Function {
         name: "run",
-        group: Group::Cluster,
         signatures: &["other.run(closure)"],
         summary: "Calls a closure and returns its result. Inside the closure, all functions act on `other`, a copy of \
             the cluster that `fork` returned. Virtual time advances only in that copy.",
         example: "let other = fork();\nother.run(|| { kubectl(\"scale deployment/web --replicas=9\"); run_for(\"1m\"); });",
         receiver: Receiver::Value,
         arity: 2..=2,
-        run,
+        ..Function::new(Chapter::Cluster, Returns::Any, run)
     },
     Function {
         name: "differences",
-        group: Group::Cluster,
         signatures: &["differences(other)"],
         summary: "Compares the cluster with a copy that `fork` returned. To see the effect of a change, call `fork` \
             before the change and do not run the copy: it then represents the cluster before the change. Returns a \
@@ -71,7 +68,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             print(differences(before).workloads[0].below_desired);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: differences,
+        ..Function::new(Chapter::Cluster, Returns::Map, differences)
     },
 ];
 

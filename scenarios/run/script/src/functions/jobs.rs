@@ -16,7 +16,7 @@ use wavetank_reports::duration::short;
 
 use super::controllers::{described, register};
 use super::effects::warn_if_dropped;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Group, Receiver, Returns};
 use crate::closures::Role;
 use crate::closures::admission::ADMIT;
 use crate::convert::to_json;
@@ -55,7 +55,6 @@ pub(crate) struct JobsHandle(usize);
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "submit_jobs",
-    group: Group::Faults,
     signatures: &["submit_jobs(file)", "submit_jobs(#{ … })"],
     summary: "Creates a Job for each row of a [CSV file](jobs.md), at the row's time of arrival. It checks the whole \
         file first, and then returns a handle at once. `wavetank sweep --compare` and [`account`](#account) show how \
@@ -69,7 +68,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         print(account().jobs.wait.p95);",
     receiver: Receiver::Cluster,
     arity: 1..=1,
-    run: submit_jobs,
+    ..Function::new(Chapter::Load, Returns::Any, submit_jobs)
 }];
 
 fn submit_jobs(call: &Call<'_>) -> Fallible<Dynamic> {

@@ -5,7 +5,7 @@ use simulation::session::judging::Judging;
 use simulation::session::rollouts::Settling;
 
 use super::futures::in_copy;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_json;
 use crate::drive::pass_to;
 use crate::errors::{Fallible, Problem};
@@ -14,18 +14,16 @@ use crate::host::{Aside, borrow};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "settle",
-        group: Group::Time,
         signatures: &["settle()"],
         summary: "Runs the simulation for ten minutes, and then for as long as the [rollout](verdicts.md#rollouts) of \
             a Deployment, StatefulSet or DaemonSet is still making progress.",
         example: "kubectl(\"rollout restart deployment/web\");\nsettle();",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: settle,
+        ..Function::new(Chapter::Time, Returns::Any, settle)
     },
     Function {
         name: "also_at_minimum",
-        group: Group::Cluster,
         signatures: &["also_at_minimum(closure)"],
         summary: "Calls a closure, and also tests what the closure does when autoscaled workloads are at their \
             smallest. If a HorizontalPodAutoscaler is above its `minReplicas`, wavetank first calls the closure in a \
@@ -36,11 +34,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             print(differences(before).verdict.level);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: also_at_minimum,
+        ..Function::new(Chapter::Cluster, Returns::Nothing, also_at_minimum)
     },
     Function {
         name: "try_templates",
-        group: Group::Cluster,
         signatures: &["try_templates()"],
         summary: "Tests [pod templates that would take effect only \
             later](check.md#templates-that-take-effect-later), such as the template of a CronJob. For each such \
@@ -52,11 +49,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             print(differences(before).verdict.level);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: try_templates,
+        ..Function::new(Chapter::Cluster, Returns::Nothing, try_templates)
     },
     Function {
         name: "not_judged",
-        group: Group::Cluster,
         signatures: &["not_judged(map)"],
         summary: "Declares that wavetank cannot evaluate an object, such as a custom resource whose operator is not \
             simulated. The [coverage](verdicts.md#coverage) of the verdict then lists the object as not judged. If you \
@@ -68,7 +64,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "not_judged(#{ who: #{ kind: \"Queue\", namespace: \"shop\", name: \"mail\" }, why: \"no operator\" });",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: not_judged,
+        ..Function::new(Chapter::Cluster, Returns::Nothing, not_judged)
     },
 ];
 

@@ -10,7 +10,7 @@ use super::commands::run_to_end;
 use super::drain::command;
 use super::effects::warn_of_refusal;
 use super::targets::node_names;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::drive::{Test, pass_until};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -18,7 +18,6 @@ use crate::host::borrow;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "drift_nodes",
-        group: Group::Commands,
         signatures: &["drift_nodes(nodes)"],
         summary: "Marks nodes that [Karpenter](../guides/clouds.md#karpenter) manages as drifted, as a new machine \
             image would. It then waits until Karpenter has replaced the nodes, or has made no progress for 10 \
@@ -28,11 +27,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(drift_nodes(\"old\") == [\"old\"], \"the node is replaced\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: |call| disrupt(call, Mark::Drifted),
+        ..Function::new(Chapter::Commands, Returns::Array, |call| disrupt(call, Mark::Drifted))
     },
     Function {
         name: "consolidate_nodes",
-        group: Group::Commands,
         signatures: &["consolidate_nodes(nodes)"],
         summary: "Lets [Karpenter](../guides/clouds.md#karpenter) consolidate the given nodes, even if the cluster \
             has `consolidation: false`. It then waits until Karpenter has done nothing for 10 minutes. Returns the \
@@ -42,7 +40,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(consolidate_nodes(\"idle\") == [\"idle\"], \"the empty node is removed\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: |call| disrupt(call, Mark::Consolidate),
+        ..Function::new(Chapter::Commands, Returns::Array, |call| disrupt(call, Mark::Consolidate))
     },
 ];
 

@@ -5,7 +5,7 @@ use simulation::session::{Actions, LoadFigures};
 use simulation::spec;
 use simulation::transcript::Kind;
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::{Shared, borrow};
@@ -18,7 +18,6 @@ pub(super) const FUNCTIONS: &[Function] = &[LOAD, DEMAND, EXTERNAL_METRIC, CUSTO
 
 const LOAD: Function = Function {
     name: "load",
-    group: Group::Faults,
     signatures: &["load(#{ … })"],
     summary: "Puts write load on the API server and etcd: it starts a client that keeps writing ConfigMaps until you \
         call `.end()` on the returned handle. The handle has these fields and one method:\n\n\
@@ -36,12 +35,11 @@ const LOAD: Function = Function {
         print(`${noise.written} writes, 99 % within ${noise.took(0.99)} s`);",
     receiver: Receiver::Cluster,
     arity: 1..=1,
-    run: load,
+    ..Function::new(Chapter::Load, Returns::Load, load)
 };
 
 const DEMAND: Function = Function {
     name: "demand",
-    group: Group::Faults,
     signatures: &["demand(target, cpu)", "demand(target, #{ … })"],
     summary: "Sets how much CPU and memory the pods of a [target](#targets) use from now on. The target is a workload \
         such as `\"deployment/web\"`, or a single pod such as `\"pod/web-0\"`. The demand of a single pod overrides \
@@ -60,12 +58,11 @@ const DEMAND: Function = Function {
             run_for(\"10s\");",
     receiver: Receiver::Cluster,
     arity: 2..=2,
-    run: demand,
+    ..Function::new(Chapter::Load, Returns::Nothing, demand)
 };
 
 const EXTERNAL_METRIC: Function = Function {
     name: "external_metric",
-    group: Group::Faults,
     signatures: &["external_metric(name, value)", "external_metric(name, #{ … })"],
     summary: "Sets the value that HorizontalPodAutoscalers read for a metric of the type `External` from now on, as if \
         KEDA or another adapter provided it. The value is a number, a list of points or a [file](load-files.md), as \
@@ -83,12 +80,11 @@ const EXTERNAL_METRIC: Function = Function {
         external_metric(\"queue_depth -l queue=orders\", [[\"0s\", 10], [\"5m\", 300]]);",
     receiver: Receiver::Cluster,
     arity: 2..=2,
-    run: |call| metric(call, None),
+    ..Function::new(Chapter::Load, Returns::Nothing, |call| metric(call, None))
 };
 
 const CUSTOM_METRIC: Function = Function {
     name: "custom_metric",
-    group: Group::Faults,
     signatures: &["custom_metric(target, name, value)", "custom_metric(target, name, #{ … })"],
     summary: "Sets the value that HorizontalPodAutoscalers read for a custom metric of a [target](#targets) from now \
         on. For a metric of the type `Object`, the target is the autoscaler's `describedObject`. For the type `Pods`, \
@@ -102,7 +98,7 @@ const CUSTOM_METRIC: Function = Function {
             custom_metric(\"deployment/web\", \"requests_per_second\", 300);",
     receiver: Receiver::Cluster,
     arity: 3..=3,
-    run: |call| metric(call, Some(call.target_text(0, "target")?.as_str())),
+    ..Function::new(Chapter::Load, Returns::Nothing, |call| metric(call, Some(call.target_text(0, "target")?.as_str())))
 };
 
 /// `load.written` and so on.

@@ -11,7 +11,7 @@ use super::effects::tidy_up;
 use super::endings::begin;
 use super::faults::act;
 use super::targets::{names, node_names};
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -19,7 +19,6 @@ use crate::host::borrow;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "registry_down",
-        group: Group::Faults,
         signatures: &["registry_down()", "registry_down(what)", "registry_down(what, how)"],
         summary: "Makes image registries unreachable until the fault ends. `what` limits the fault to one registry \
             (`\"docker.io\"`) or one image (`\"nginx:1.25\"`). Without it, all registries are affected.\n\n\
@@ -32,11 +31,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             fault.end();",
         receiver: Receiver::Cluster,
         arity: 0..=2,
-        run: down,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::RegistryUp), down)
     },
     Function {
         name: "registry_slow",
-        group: Group::Faults,
         signatures: &["registry_slow(speed)", "registry_slow(what, speed)"],
         summary: "Limits the speed at which registries send each image. `what` limits the fault to one registry or one \
             image, as for [`registry_down`](#registry_down). Without this fault, the duration of a pull depends on the \
@@ -46,11 +44,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: slow,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::RegistryUp), slow)
     },
     Function {
         name: "registry_limited",
-        group: Group::Faults,
         signatures: &["registry_limited(pulls)", "registry_limited(what, pulls)"],
         summary: "Limits registries to the given number of pulls per minute, for all nodes together. Further pulls get \
             `429 Too Many Requests`. `what` limits the fault to one registry or one image, as for \
@@ -60,11 +57,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: limited,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::RegistryUp), limited)
     },
     Function {
         name: "registry_lacks",
-        group: Group::Faults,
         signatures: &["registry_lacks(image)"],
         summary: "Makes the registry answer `not found` when a node pulls this image.",
         example: "registry_lacks(\"nginx:1.27\");\n\
@@ -72,11 +68,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: lacks,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::RegistryUp), lacks)
     },
     Function {
         name: "registry_up",
-        group: Group::Faults,
         signatures: &["registry_up()", "registry_up(what)"],
         summary: "Ends the faults of `registry_down`, `registry_slow`, `registry_limited` and `registry_lacks`. \
             Without an argument, it ends them for all registries. With `what`, it ends the faults that were started \
@@ -86,26 +81,26 @@ pub(super) const FUNCTIONS: &[Function] = &[
             registry_up(\"docker.io\");",
         receiver: Receiver::Cluster,
         arity: 0..=1,
-        run: up,
+        ..Function::new(Chapter::Repairs, Returns::Nothing, up)
     },
     Function {
         name: "private_registry",
-        group: Group::Faults,
         signatures: &["private_registry(what, user, password)"],
         summary: "Makes a registry ask for this login from now on. `what` is a host such as `\"ghcr.io\"`, or the \
             beginning of full image names, such as `\"docker.io/shop\"`. A pull fails unless one of the pod's \
-            `imagePullSecrets` has the login. Call the function again to change the password.",
+            `imagePullSecrets` has the login. Call the function again to change the password. This is a \
+            lasting property of the registry and no fault, so the function returns no handle.",
         example: "private_registry(\"registry.example.com\", \"shop\", \"sample\");\n\
             kubectl(\"run api --image=registry.example.com/shop/nginx:1.27\");\n\
             run_for(\"10s\");\n\
             expect(!get(\"pod/api\").ready, \"the pod has no pull secret\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
-        run: make_private,
+        is_lasting_change: true,
+        ..Function::new(Chapter::Containers, Returns::Nothing, make_private)
     },
     Function {
         name: "node_pressure",
-        group: Group::Faults,
         signatures: &["node_pressure(node, #{ … })"],
         summary: "Limits the free memory, disk space or process IDs of a node, or of each node of a list. Give each \
             amount as a size or a percentage, and `pids` as a number or a percentage.\n\n\
@@ -123,11 +118,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: pressure,
+        ..Function::new(Chapter::Processes, Returns::Fault(Repair::NodeRelief), pressure)
     },
     Function {
         name: "node_relief",
-        group: Group::Faults,
         signatures: &["node_relief(node)"],
         summary: "Ends `node_pressure` on a node, or on each node of a list. The node still reports pressure for five \
             minutes, which is the kubelet's `eviction_pressure_transition_period`.",
@@ -135,11 +129,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             node_relief(\"worker-1\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: relief,
+        ..Function::new(Chapter::Repairs, Returns::Nothing, relief)
     },
     Function {
         name: "pod_network_down",
-        group: Group::Faults,
         signatures: &["pod_network_down(node)"],
         summary: "Breaks the pod network of a node until the fault ends, so that no packets pass between the node's \
             pods and other nodes. You can also name a zone, `\"all nodes\"`, or a list. The kubelet stays healthy, so \
@@ -148,11 +141,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let fault = pod_network_down(\"worker-1\");\nrun_for(\"1m\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: pod_network_down,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::Heal), pod_network_down)
     },
     Function {
         name: "shutdown",
-        group: Group::Faults,
         signatures: &["shutdown(node)"],
         summary: "Shuts down a machine, or each machine of a list. If the cluster's `kubelet` option has a \
             `shutdown_grace_period`, the kubelet first reports the node as not ready and stops its pods, the critical \
@@ -161,11 +153,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let fault = shutdown(\"node/worker-1\");\nrun_for(\"1m\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: shutdown,
+        ..Function::new(Chapter::Processes, Returns::Fault(Repair::Restart), shutdown)
     },
     Function {
         name: "static_pod",
-        group: Group::Faults,
         signatures: &["static_pod(node, manifest)"],
         summary: "Puts a pod manifest (a YAML string or a map) into `/etc/kubernetes/manifests` on a node. The file is \
             named after the pod, and replaces an existing manifest of the same name. The kubelet runs the pod even if \
@@ -176,11 +167,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: static_pod,
+        ..Function::new(Chapter::Containers, Returns::Nothing, static_pod)
     },
     Function {
         name: "remove_static_pod",
-        group: Group::Faults,
         signatures: &["remove_static_pod(node, name)"],
         summary: "Moves a manifest out of `/etc/kubernetes/manifests` on a node, until the fault ends. The kubelet \
             then stops the pod. `name` is a pod that you added with `static_pod`. If the cluster was created with \
@@ -192,11 +182,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             fault.end();",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: remove_static_pod,
+        ..Function::new(Chapter::Containers, Returns::Fault(Repair::RestoreStaticPod), remove_static_pod)
     },
     Function {
         name: "restore_static_pod",
-        group: Group::Faults,
         signatures: &["restore_static_pod(node, name)"],
         summary: "Puts back a manifest that `remove_static_pod` has moved away. The kubelet then starts a new pod from \
             it.",
@@ -206,7 +195,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             restore_static_pod(\"kind-control-plane\", \"kube-scheduler\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: restore_static_pod,
+        ..Function::new(Chapter::Repairs, Returns::Nothing, restore_static_pod)
     },
 ];
 

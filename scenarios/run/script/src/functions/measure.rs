@@ -4,7 +4,7 @@ use rhai::{Dynamic, Map};
 use simulation::transcript::Kind;
 use simulation::{duration, measures};
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
 use crate::measured::{Figure, Measured};
@@ -13,7 +13,6 @@ use crate::words::one_line;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "measure",
-        group: Group::Objects,
         signatures: &["measure(name, value)", "measure(name, value, unit)"],
         summary: "Records a metric of this run. The value is a number, `true`, `false`, or a duration such as `now()`, \
             which is recorded in seconds. `wavetank sweep` collects the metric from runs with many seeds and \
@@ -25,11 +24,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "measure(\"ready pods\", pods().filter(|p| p.ready).len(), #{ better: \"higher\" });",
         receiver: Receiver::Cluster,
         arity: 0..=3,
-        run: measure,
+        ..Function::new(Chapter::Explanations, Returns::Any, measure)
     },
     Function {
         name: "placement",
-        group: Group::Objects,
         signatures: &["placement()"],
         summary: "Measures how the pods are distributed over the nodes now, and how long they waited for a node. \
             `wavetank sweep --compare` shows the same metrics side by side. Returns a map:\n\n\
@@ -48,7 +46,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let spread = placement();\nprint(`${spread.pods} pods on ${spread.used_nodes} nodes`);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: placement,
+        ..Function::new(Chapter::Explanations, Returns::Map, placement)
     },
 ];
 

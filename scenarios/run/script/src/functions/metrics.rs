@@ -6,13 +6,12 @@ use wavetank_engine::etcd::{Gauges, Histogram, Metrics};
 use wavetank_engine::kernel::Spread;
 use wavetank_engine::{Process, World};
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "metrics",
-    group: Group::Etcd,
     signatures: &["metrics(\"etcd\")", "metrics(\"etcd\", window)", "metrics(\"apiserver\", window)"],
     summary: "Returns the metrics of the etcd members or of the API servers, and prints nothing. `metrics(\"etcd\")` \
         returns a map with one entry for each member: `etcd-0`, `etcd-1` and so on. The entry of a member that is down \
@@ -51,7 +50,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     example: "expect(metrics(\"etcd\").values().all(|member| member.fsync.p99 < 0.1), \"the disks are fast enough\");",
     receiver: Receiver::Cluster,
     arity: 1..=2,
-    run: metrics,
+    ..Function::new(Chapter::Etcd, Returns::Record, metrics)
 }];
 
 fn metrics(call: &Call<'_>) -> Fallible<Dynamic> {

@@ -61,7 +61,9 @@ use std::sync::{Arc, LazyLock};
 
 use rhai::{Dynamic, Engine, NativeCallContext};
 
-use crate::call::{Call, wrong_count};
+#[doc(hidden)]
+pub use crate::call::Repair;
+use crate::call::{Call, Chapter, Returns, wrong_count};
 pub use crate::call::{Function, Group, Receiver};
 use crate::closures::{admission, inside, plugin};
 use crate::errors::{Fallible, Problem};
@@ -76,7 +78,7 @@ pub(super) static VOCABULARY: LazyLock<Vocabulary> = LazyLock::new(|| Vocabulary
     is_method: |name| inside::is_method(name) || plugin::is_method(name) || admission::METHODS.contains(&name),
 });
 
-/// Every function, in the order of the reference.
+/// Every function. Within a chapter, the reference has this order.
 pub fn all() -> impl Iterator<Item = &'static Function> {
     let tables = [
         cluster::FUNCTIONS,
@@ -123,6 +125,12 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
         chart::FUNCTIONS,
     ];
     tables.into_iter().flatten()
+}
+
+/// The function with this name.
+#[doc(hidden)]
+pub fn find(name: &str) -> Option<&'static Function> {
+    all().find(|function| function.name == name)
 }
 
 /// Registers everything a script may call.

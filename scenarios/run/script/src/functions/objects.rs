@@ -10,7 +10,7 @@ use wavetank_engine::objects::Kind;
 
 use super::listing::{Listing, hand_out};
 use super::targets::{choose_one, find_pods, find_selected, read_selection, read_texts, select};
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::call::name_object;
 use crate::errors::{Fallible, Problem};
 use crate::host::{Host, borrow};
@@ -22,28 +22,25 @@ use crate::reading::view::{SharedView, lock};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "pods",
-        group: Group::Objects,
         signatures: &["pods()", "pods(namespace)", "pods(target)"],
         summary: "Returns the pods of a namespace (by default `default`), or of all namespaces with `\"*\"`. With a \
             [target](#targets) such as `\"deployment/web\"` or `\"app=web\"`, it returns the pods of that target.",
         example: "let ready = pods().filter(|p| p.ready);\nlet system = pods(\"kube-system\");",
         receiver: Receiver::Cluster,
         arity: 0..=1,
-        run: pods,
+        ..Function::new(Chapter::Objects, Returns::Objects, pods)
     },
     Function {
         name: "nodes",
-        group: Group::Objects,
         signatures: &["nodes()"],
         summary: "Returns all nodes of the cluster.",
         example: "expect(nodes().filter(|n| n.ready).len() == 3, \"all three nodes are ready\");",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: nodes,
+        ..Function::new(Chapter::Objects, Returns::Objects, nodes)
     },
     Function {
         name: "list",
-        group: Group::Objects,
         signatures: &["list(kind)", "list(kind, namespace)"],
         summary: "Returns the objects of one kind. You can name the kind in any way that kubectl accepts, such as \
             `\"deployments\"`, `\"rs\"`, `\"events -n shop\"` or `\"pods -A\"`. The namespace is `default` unless you \
@@ -52,11 +49,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "for service in list(\"services\") { print(service.name); }",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: list,
+        ..Function::new(Chapter::Objects, Returns::Objects, list)
     },
     Function {
         name: "get",
-        group: Group::Objects,
         signatures: &["get(\"KIND/NAME\")", "get(kind, name)"],
         summary: "Returns one object, or `()` if the object does not exist. `\"KIND/NAME\"` is a [target](#targets), \
             so you can add `-n NAMESPACE`.",
@@ -65,7 +61,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             print(web.ready_replicas);",
         receiver: Receiver::Cluster,
         arity: 1..=3,
-        run: get,
+        ..Function::new(Chapter::Objects, Returns::Object, get)
     },
 ];
 

@@ -11,14 +11,13 @@ use wavetank_engine::objects::json::to_json;
 use wavetank_engine::proxy::route::reachable;
 use wavetank_reports::account::BrokenLink;
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_script;
 use crate::errors::Fallible;
 use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "paths",
-    group: Group::Objects,
     signatures: &["paths()"],
     summary: "Returns the [paths that requests take](requests.md#paths) through the cluster now, as a list of maps. A \
         path leads from a client, such as an Ingress or a pod, to a port of a Service. A path to DNS or to the API \
@@ -40,7 +39,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     example: "for path in paths() { expect(path.broken == (), path.text); }",
     receiver: Receiver::Cluster,
     arity: 0..=0,
-    run: list_paths,
+    ..Function::new(Chapter::Objects, Returns::Array, list_paths)
 }];
 
 fn list_paths(call: &Call<'_>) -> Fallible<Dynamic> {

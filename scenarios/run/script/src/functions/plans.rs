@@ -5,7 +5,7 @@ use simulation::duration;
 use simulation::session::Started;
 use simulation::transcript::Kind;
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::convert::{to_json, to_script};
 use crate::errors::{Fallible, Problem};
 use crate::host::{Plan, borrow};
@@ -14,7 +14,6 @@ use crate::{chaos, drive};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "during",
-        group: Group::Faults,
         signatures: &["during(from, to, fault)", "during(length, fault)"],
         summary: "Injects faults for a limited time. At the time `from`, wavetank calls the closure, which starts the \
             faults. At the time `to`, wavetank ends exactly those faults. Both times are measured from the start of \
@@ -23,17 +22,16 @@ pub(super) const FUNCTIONS: &[Function] = &[
             Overlapping faults end independently. A link that two faults have cut works again when both have ended, \
             and a killed process starts again when no fault keeps it down. To end the faults early, call `.end()` on \
             the returned handle, or use a [repair function](#repairs-by-name) such as `heal`. `during` does not undo \
-            `remove_static_pod`: call `.end()` on the handle that `remove_static_pod` returns.",
+            `remove_static_pod`, `api_server`, `certificates_expire` or `fail_write`: call `.end()` on their handles.",
         example: "during(\"30s\", \"50s\", || partition(\"worker-1\", \"kube-apiserver\"));\n\
             during(\"40s\", || { crash(\"etcd-0\"); slow_cpu(\"kube-scheduler\", 10); });\n\
             run_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: during,
+        ..Function::new(Chapter::Faults, Returns::Fault(Repair::Needless), during)
     },
     Function {
         name: "chaos",
-        group: Group::Faults,
         signatures: &["chaos(#{ … })"],
         summary: "Injects random faults from now on. The times between failures and the times until repair are \
             exponentially distributed, and the run's seed determines them. Each fault ends independently of the \
@@ -61,11 +59,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_until(\"8m\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: chaos,
+        ..Function::new(Chapter::Faults, Returns::Fault(Repair::Needless), chaos)
     },
     Function {
         name: "resilience",
-        group: Group::Faults,
         signatures: &["resilience()"],
         summary: "Returns a report on the effects of all faults so far. The report is a map with the lists `faults` \
             and `workloads`, and covers the time since the first fault. If there was no fault, both lists are empty. \
@@ -91,7 +88,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "during(\"30s\", \"2m\", || crash(\"node/worker-1\"));\nrun_for(\"3m\");\nprint(resilience().text);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: resilience,
+        ..Function::new(Chapter::Faults, Returns::Record, resilience)
     },
 ];
 

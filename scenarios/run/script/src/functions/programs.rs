@@ -6,7 +6,7 @@ use wavetank_engine::objects::Uid;
 
 use super::endings::begin;
 use super::targets::explain_target;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::call::name_object;
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -15,7 +15,6 @@ use crate::object::Object;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "health",
-        group: Group::Faults,
         signatures: &["health(pods, probe, outcome)"],
         summary: "Sets how some pods answer their probes, until the fault ends. Nothing is written to the API server. \
             `probe` is `\"liveness\"`, `\"readiness\"`, `\"startup\"` or `\"all\"`.\n\n\
@@ -48,11 +47,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
-        run: health,
+        ..Function::new(Chapter::Containers, Returns::Fault(Repair::Health), health)
     },
     Function {
         name: "fail_requests",
-        group: Group::Faults,
         signatures: &["fail_requests(pods, share)", "fail_requests(pods, share, status)"],
         summary: "Makes [pods](#targets) answer a fraction of their requests with an HTTP status (by default 500), \
             until the fault ends. `share` is above 0 and at most 1. This affects requests from `traffic`, from \
@@ -63,11 +61,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(users.lost_share > 0.1, \"about a sixth of the requests fails\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: fail_requests,
+        ..Function::new(Chapter::Containers, Returns::Fault(Repair::Heal), fail_requests)
     },
     Function {
         name: "prints",
-        group: Group::Faults,
         signatures: &["prints(pods, text)", "prints(pods, container, text)"],
         summary: "Makes the containers of some pods, or one named container in each pod, print a string now. `kubectl \
             logs` shows it. Select the pods as for [`health`](#health).\n\n\
@@ -78,11 +75,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "prints(\"deployment/web\", \"panic: out of file descriptors\");\nkubectl(\"logs deployment/web --tail=1\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: prints,
+        ..Function::new(Chapter::Containers, Returns::Nothing, prints)
     },
     Function {
         name: "kill_container",
-        group: Group::Faults,
         signatures: &["kill_container(pods)", "kill_container(pods, container)"],
         summary: "Kills all containers of the [pods](#targets), or one named container in each pod, with SIGKILL. \
             Select the pods as for [`health`](#health). The kubelet restarts the containers according to their restart \
@@ -95,11 +91,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: kill_container,
+        ..Function::new(Chapter::Containers, Returns::Fault(Repair::Needless), kill_container)
     },
     Function {
         name: "on_exec",
-        group: Group::Faults,
         signatures: &["on_exec(pods, command, output)", "on_exec(pods, command, output, exit_code)"],
         summary: "Sets the output and the exit code (default 0) that `kubectl exec` gets for a command in some pods, \
             from now on. Select the pods as for [`health`](#health). Pods that are created later are included. The pod \
@@ -109,7 +104,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "on_exec(\"deployment/web\", \"nginx -v\", \"nginx version: nginx/1.25.5\");\nkubectl(\"exec deployment/web -- nginx -v\");",
         receiver: Receiver::Cluster,
         arity: 3..=4,
-        run: on_exec,
+        ..Function::new(Chapter::Containers, Returns::Nothing, on_exec)
     },
 ];
 

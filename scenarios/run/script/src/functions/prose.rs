@@ -3,7 +3,7 @@
 use rhai::{Dynamic, ImmutableString};
 use simulation::transcript::Kind;
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::errors::Fallible;
 use crate::host::borrow;
 use crate::outline::Item;
@@ -12,18 +12,16 @@ use crate::words::{dedent, one_line};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "mark",
-        group: Group::Prose,
         signatures: &["mark(text)"],
         summary: "Marks the current moment with a label. The transcript shows the label as a heading, and the timeline \
             chart shows a line at that time.",
         example: "mark(\"scale up\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: mark,
+        ..Function::new(Chapter::Prose, Returns::Nothing, mark)
     },
     Function {
         name: "note",
-        group: Group::Prose,
         signatures: &["note(text)"],
         summary: "Adds one or more lines of text for the reader to the transcript. wavetank removes the indentation \
             that all lines share.",
@@ -31,17 +29,16 @@ pub(super) const FUNCTIONS: &[Function] = &[
             it.\n`);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: note,
+        ..Function::new(Chapter::Prose, Returns::Nothing, note)
     },
     Function {
         name: "print",
-        group: Group::Prose,
         signatures: &["print(value)"],
         summary: "Prints a value to the transcript.",
         example: "print(pods().len());",
         receiver: Receiver::None,
         arity: 1..=1,
-        run: print,
+        ..Function::new(Chapter::Prose, Returns::Any, print)
     },
 ];
 

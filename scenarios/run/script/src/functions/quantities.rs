@@ -3,7 +3,7 @@
 use rhai::Dynamic;
 use wavetank_engine::objects::quantity::Quantity;
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Group, Receiver, Returns};
 use crate::errors::{Fallible, Problem};
 use crate::evidence::missing::report_missing;
 
@@ -16,7 +16,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     example: "print(quantity(\"250m\"));\nprint(quantity(\"1Gi\") > quantity(\"512Mi\"));",
     receiver: Receiver::None,
     arity: 1..=1,
-    run: convert_quantity,
+    ..Function::new(Chapter::Objects, Returns::Float, convert_quantity)
 }];
 
 fn convert_quantity(call: &Call<'_>) -> Fallible<Dynamic> {

@@ -7,8 +7,7 @@ use simulation::session::real_controllers::Supervisor;
 use simulation::transcript::Kind;
 
 use super::endings::begin;
-use super::faults::act;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::convert::to_json;
 use crate::drive::{Test, pass_until};
 use crate::errors::{Fallible, Problem};
@@ -17,7 +16,6 @@ use crate::host::borrow;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "real_controller",
-        group: Group::Controllers,
         signatures: &["real_controller(name, command)", "real_controller(name, command, #{ service_account })"],
         summary: "Starts a real program on your machine as a controller of the simulated cluster. The program runs in \
             the script's folder. In the simulation it is the process `controller/NAME`, and the function returns that \
@@ -28,11 +26,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let operator = real_controller(\"operator\", \"python3 operator.py\");\nrun_for(\"2s\");\ncrash(operator);",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: real_controller,
+        ..Function::new(Chapter::Controllers, Returns::Text, real_controller)
     },
     Function {
         name: "fail_write",
-        group: Group::Faults,
         signatures: &["fail_write(controller, write, fault)"],
         summary: "Injects a fault when a [real controller](#real_controller) makes a certain write later on. `write` \
             [names that write](real-controllers.md#faults) by verb, resource, name and occurrence, such as `\"create \
@@ -44,16 +41,17 @@ pub(super) const FUNCTIONS: &[Function] = &[
             * `\"error\"`: the write is not stored, and gets status 500.\n\
             * `\"conflict\"`: another client changes the object first, so the write gets status 409.\n\
             * `\"lost-reply\"`: the write is stored, but gets status 504.\n\
-            * `\"lag\"`: the controller's watches of the written resource deliver their events only after 3 s.",
+            * `\"lag\"`: the controller's watches of the written resource deliver their events only after 3 s.\n\n\
+            `.end()` cancels the fault if the write has not come yet, and starts the controller after a \
+            `\"long-crash\"`.",
         example: "let operator = real_controller(\"operator\", \"python3 operator.py\");\n\
             fail_write(operator, \"create secrets/login #1\", \"crash\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
-        run: fail_write,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::HandleOnly), fail_write)
     },
     Function {
         name: "hold_watches",
-        group: Group::Faults,
         signatures: &["hold_watches(controller)"],
         summary: "Withholds all watch events from a [real controller](#real_controller). When the fault ends, these \
             events are lost and the watches end with status 410, so the controller has to list the objects again.",
@@ -61,11 +59,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             during(\"+2s\", \"+4s\", || hold_watches(operator));",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: hold_watches,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::Heal), hold_watches)
     },
     Function {
         name: "restart_stale",
-        group: Group::Faults,
         signatures: &["restart_stale(controller, resource_version)"],
         summary: "Restarts a [real controller](#real_controller) as if it had connected to an API server with an \
             outdated cache. Until the fault ends, the controller's lists with `resourceVersion=0` return the objects \
@@ -76,7 +73,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"2s\");\nstale.end();",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: restart_stale,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::Heal), restart_stale)
     },
 ];
 
@@ -111,7 +108,7 @@ fn fail_write(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "controller")?;
     let write = call.text(1, "write")?.parse().map_err(explain)?;
     let fault = call.text(2, "fault")?.parse().map_err(explain)?;
-    act(call, |session| Supervisor::of(session).fail_write(&name, write, fault).map_err(|error| error.diagnostic()))
+    begin(call, |session| Supervisor::of(session).fail_write(&name, write, fault).map_err(|error| error.diagnostic()))
 }
 
 fn hold_watches(call: &Call<'_>) -> Fallible<Dynamic> {

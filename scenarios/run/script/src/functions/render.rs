@@ -4,7 +4,7 @@ use inputs::render::{self, Options};
 use rhai::Dynamic;
 use serde_json::Value;
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::{Host, borrow};
@@ -13,7 +13,6 @@ const TESTS_HINT: &str = "`render` leaves out a chart's own tests, unless it get
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "render",
-    group: Group::Commands,
     signatures: &["render(path)", "render(path, options)"],
     summary: "Renders a Helm chart, a kustomization, or a folder for Flux or Argo CD, and returns the manifests as \
         YAML, with their namespaces. The options are `values`, `set`, `release` and `namespace`, and mean the same as \
@@ -24,7 +23,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     example: "if setting(\"chart\", false) { apply(render(\"chart\", #{ values: \"prod.yaml\", set: \"replicas=3\" })); }",
     receiver: Receiver::None,
     arity: 1..=2,
-    run: render,
+    ..Function::new(Chapter::Commands, Returns::Text, render)
 }];
 
 fn render(call: &Call<'_>) -> Fallible<Dynamic> {

@@ -5,7 +5,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use rhai::Dynamic;
 use wavetank_engine::protocol::webhook::Posted;
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -13,7 +13,6 @@ use crate::host::borrow;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "request",
-        group: Group::Commands,
         signatures: &["request(#{ … })"],
         summary: "Sends an HTTP request to the API server, as a program outside the cluster would. `wavetank serve` \
             records the requests of real clients in this form. The function does not wait for the response. It prints \
@@ -26,11 +25,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(get(\"service/web\") == (), \"the Service is gone\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: request,
+        ..Function::new(Chapter::Sessions, Returns::Any, request)
     },
     Function {
         name: "input",
-        group: Group::Commands,
         signatures: &["input(id, text)", "input(id, text, #{ base64: true })", "input(id)"],
         summary: "Sends standard input to the command of a running `exec` or `attach` request. `id` is the number of \
             that [`request`](#request), whose `type` must be a streaming protocol such as `v5.channel.k8s.io`. If the \
@@ -43,22 +41,20 @@ pub(super) const FUNCTIONS: &[Function] = &[
             input(3);",
         receiver: Receiver::Cluster,
         arity: 1..=3,
-        run: input,
+        ..Function::new(Chapter::Sessions, Returns::Any, input)
     },
     Function {
         name: "hang_up",
-        group: Group::Commands,
         signatures: &["hang_up(id)"],
         summary: "Ends a long-running [`request`](#request), such as a watch, as if its client had closed the \
             connection.",
         example: "request(#{ id: 2, method: \"GET\", target: \"/api/v1/pods?watch=true\" });\nrun_for(\"10s\");\nhang_up(2);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: hang_up,
+        ..Function::new(Chapter::Sessions, Returns::Any, hang_up)
     },
     Function {
         name: "webhook_at",
-        group: Group::Commands,
         signatures: &["webhook_at(url)"],
         summary: "Lets the script answer the API server's calls to webhooks with this URL. From now on, each such call \
             waits for [`webhook_answer`](#webhook_answer) until the call times out. The calls are numbered from 1. \
@@ -66,11 +62,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "webhook_at(\"https://127.0.0.1:9443/validate\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: webhook_at,
+        ..Function::new(Chapter::Sessions, Returns::Any, webhook_at)
     },
     Function {
         name: "webhook_answer",
-        group: Group::Commands,
         signatures: &["webhook_answer(number, #{ … })", "webhook_answer(number)"],
         summary: "Answers a webhook call that is waiting because of [`webhook_at`](#webhook_at). `number` is the \
             number of the call. The map has either the `status`, `type` and `body` of the HTTP response, or the \
@@ -79,7 +74,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "webhook_answer(1, #{ error: \"dial tcp 127.0.0.1:9443: connect: connection refused\" });",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: webhook_answer,
+        ..Function::new(Chapter::Sessions, Returns::Any, webhook_answer)
     },
 ];
 

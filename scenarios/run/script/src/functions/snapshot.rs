@@ -7,7 +7,7 @@ use simulation::kinds::kind_of;
 use simulation::target::{Selection, Target};
 
 use super::targets::select;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
 use crate::json_text;
@@ -16,7 +16,6 @@ use crate::outline::Item;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "snapshot",
-        group: Group::Checks,
         signatures: &["snapshot(name, value)"],
         summary: "Prints a value and adds it under a name to the script's [snapshot](snapshots.md), the stored result \
             with which `wavetank test` compares each run. The test fails when the value changes. The value is a \
@@ -26,11 +25,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "snapshot(\"strategy\", get(\"deployment/web\").spec.strategy);",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: snapshot,
+        ..Function::new(Chapter::Checks, Returns::Nothing, snapshot)
     },
     Function {
         name: "snapshot_trace",
-        group: Group::Checks,
         signatures: &["snapshot_trace(target)"],
         summary: "Adds everything that happens to some objects from now on to the script's \
             [snapshot](snapshots.md#values-and-traces), in order. The [target](#targets) is an object, a kind, or \
@@ -41,7 +39,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: snapshot_trace,
+        ..Function::new(Chapter::Checks, Returns::Nothing, snapshot_trace)
     },
 ];
 

@@ -3,7 +3,7 @@
 use rhai::Dynamic;
 
 use super::effects::check_condition;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::drive::test_of;
 use crate::errors::{Fallible, Problem};
 use crate::host::expectations::{Sort, Standing};
@@ -14,7 +14,6 @@ use crate::words::one_line;
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "always",
-        group: Group::Checks,
         signatures: &["always(condition, message)"],
         summary: "Checks that a condition stays true from now until the script ends. The condition is a closure that \
             reads objects. While virtual time advances, wavetank evaluates the closure whenever one of those objects \
@@ -25,22 +24,20 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: |call| state(call, Sort::Always),
+        ..Function::new(Chapter::Checks, Returns::Nothing, |call| state(call, Sort::Always))
     },
     Function {
         name: "never",
-        group: Group::Checks,
         signatures: &["never(condition, message)"],
         summary: "Checks that a condition stays false from now until the script ends. This is the opposite of \
             [`always`](#always).",
         example: "never(|| pods().some(|p| p.restarts > 0), \"no container restarts\");\nrun_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: |call| state(call, Sort::Never),
+        ..Function::new(Chapter::Checks, Returns::Nothing, |call| state(call, Sort::Never))
     },
     Function {
         name: "eventually",
-        group: Group::Checks,
         signatures: &["eventually(condition, message)"],
         summary: "Checks that a condition becomes true at some time before the script ends. Unlike `expect_within`, \
             this function returns at once. wavetank evaluates the condition in the background, as it does for \
@@ -50,11 +47,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"1m\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: |call| state(call, Sort::Eventually),
+        ..Function::new(Chapter::Checks, Returns::Nothing, |call| state(call, Sort::Eventually))
     },
     Function {
         name: "within",
-        group: Group::Checks,
         signatures: &["within(time, condition, message)", "within(condition, message, time)"],
         summary: "Checks that a condition becomes true at some moment within `time` from now. Unlike `expect_within`, \
             this function returns at once, so the script can inject a fault in the meantime.",
@@ -64,11 +60,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"30s\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
-        run: |call| {
+        ..Function::new(Chapter::Checks, Returns::Nothing, |call| {
             let call = &call.limit_first();
             let length = call.duration(0)?;
             state(call, Sort::Within(length))
-        },
+        })
     },
 ];
 

@@ -11,7 +11,7 @@ use simulation::transcript::Kind;
 use simulation::web::Repository;
 
 use super::commands::result;
-use super::{Call, Function, Group, Receiver, page_steps};
+use super::{Call, Chapter, Function, Receiver, Returns, page_steps};
 use crate::drive::{Test, pass_until, poll};
 use crate::errors::{Fallible, Problem};
 use crate::host::{Host, borrow};
@@ -22,7 +22,6 @@ use crate::words::{self, Program, undent};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "shell",
-        group: Group::Commands,
         signatures: &["shell(command)", "shell(command, time)"],
         summary: "Runs a command in the simulated terminal, which is a bash on a machine outside the cluster, and \
             waits until the command finishes. If you give a `time`, a command that is still running after that time is \
@@ -34,11 +33,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "shell(\"NODE=$(kubectl get nodes -o name | head -1)\");\nshell(\"kubectl cordon $NODE\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: shell,
+        ..Function::new(Chapter::Commands, Returns::Record, shell)
     },
     Function {
         name: "next_edit",
-        group: Group::Commands,
         signatures: &["next_edit(old, new)", "next_edit(pairs)"],
         summary: "Sets the edit to make in the next editor that `vi`, `nano` or `kubectl edit` opens: the first \
             occurrence of `old` in the file is replaced with `new`. For several replacements, pass a list of `[old, \
@@ -48,7 +46,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         next_edit(\"colour: red\", \"colour: blue\");\nkubectl(\"edit configmap paint\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: next_edit,
+        ..Function::new(Chapter::Commands, Returns::Nothing, next_edit)
     },
 ];
 
@@ -63,16 +61,7 @@ pub(crate) const fn step_function(
     arity: std::ops::RangeInclusive<usize>,
     run: fn(&Call<'_>) -> Fallible<Dynamic>,
 ) -> Function {
-    Function {
-        name,
-        group: Group::Commands,
-        signatures: &[],
-        summary: "",
-        example: "",
-        receiver: Receiver::None,
-        arity,
-        run,
-    }
+    Function { name, arity, ..Function::new(Chapter::Commands, Returns::Any, run) }
 }
 
 /// The terminal that scripts use.

@@ -5,7 +5,7 @@ use simulation::duration;
 use simulation::session::Nanos;
 
 use super::effects::{check_condition, warn_if_dropped};
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::drive::pass_to;
 use crate::errors::{Fallible, Problem};
 use crate::host::observations::Observation;
@@ -15,28 +15,25 @@ use crate::polling::{EmptyLists, poll};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "run_for",
-        group: Group::Time,
         signatures: &["run_for(duration)"],
         summary: "Runs the simulation for `duration` of virtual time.",
         example: "run_for(\"15s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: run_for,
+        ..Function::new(Chapter::Time, Returns::Nothing, run_for)
     },
     Function {
         name: "run_until",
-        group: Group::Time,
         signatures: &["run_until(time)", "run_until(condition, timeout)"],
         summary: "Runs the simulation until a given time, measured from the start of the script, or until a condition \
             is true. With a condition, it returns whether the condition became true within the timeout.",
         example: "run_until(\"1m\");\nlet settled = run_until(|| pods().filter(|p| p.ready).len() == 3, \"30s\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: run_until,
+        ..Function::new(Chapter::Time, Returns::Any, run_until)
     },
     Function {
         name: "at",
-        group: Group::Time,
         signatures: &["at(time, action)"],
         summary: "Schedules a closure to run at a virtual time, measured from the start of the script. A time with a \
             plus sign, such as `\"+200ms\"`, is measured from now. The closure runs while the script is waiting in a \
@@ -45,28 +42,26 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "at(\"10s\", || kubectl(\"scale deployment web --replicas=1\"));\nrun_for(\"30s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: at,
+        ..Function::new(Chapter::Time, Returns::Nothing, at)
     },
     Function {
         name: "now",
-        group: Group::Time,
         signatures: &["now()"],
         summary: "Returns the virtual time since the start of the script, as a duration such as `\"1m2.5s\"`.",
         example: "run_until(\"90s\");\nprint(`it is ${now()}`);",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: now,
+        ..Function::new(Chapter::Time, Returns::Text, now)
     },
     Function {
         name: "seconds",
-        group: Group::Time,
         signatures: &["seconds()", "seconds(duration)"],
         summary: "Returns the virtual time since the start of the script as a number of seconds, so that you can \
             calculate with it. With an argument, it converts that duration to seconds.",
         example: "run_until(\"90s\");\nprint(seconds() - seconds(\"1m\"));",
         receiver: Receiver::Cluster,
         arity: 0..=1,
-        run: seconds,
+        ..Function::new(Chapter::Time, Returns::Float, seconds)
     },
 ];
 

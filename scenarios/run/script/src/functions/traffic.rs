@@ -9,7 +9,7 @@ use simulation::transcript::Kind;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::traffic::{Flow, Loss, Obstacle};
 
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Group, Receiver, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::clusters::ClusterNumber;
@@ -26,7 +26,6 @@ pub(super) const FUNCTIONS: &[Function] = &[TRAFFIC, CALLS, TRAFFIC_REPORT];
 
 const TRAFFIC: Function = Function {
     name: "traffic",
-    group: Group::Faults,
     signatures: &["traffic(service)", "traffic(service, #{ … })"],
     summary: "Sends requests to a Service from now on, until you call `.end()` on the returned handle. The Service is \
         a [target](#targets). You can also name a route that has a single backend, such as `ingress/front`: the \
@@ -48,12 +47,11 @@ const TRAFFIC: Function = Function {
         expect(users.lost == 0, \"no request is lost\");",
     receiver: Receiver::Cluster,
     arity: 1..=2,
-    run: traffic,
+    ..Function::new(Chapter::Load, Returns::Traffic, traffic)
 };
 
 const CALLS: Function = Function {
     name: "calls",
-    group: Group::Faults,
     signatures: &["calls(from, to)", "calls(from, to, #{ … })"],
     summary: "Makes the pods of the Service `from` call the Service `to` once for each request that they handle, until \
         you call `.end()` on the returned handle. This applies to requests from `traffic` and from other `calls`.\n\n\
@@ -71,7 +69,7 @@ const CALLS: Function = Function {
         expect(queries.served > 50, \"the requests reach the database\");",
     receiver: Receiver::Cluster,
     arity: 2..=3,
-    run: calls,
+    ..Function::new(Chapter::Load, Returns::Traffic, calls)
 };
 
 const TRAFFIC_REPORT: Function = Function {
@@ -110,7 +108,7 @@ const TRAFFIC_REPORT: Function = Function {
         print(`${seen.lost} of ${seen.sent} lost`);",
     receiver: Receiver::Cluster,
     arity: 1..=1,
-    run: traffic_report,
+    ..Function::new(Chapter::Load, Returns::Record, traffic_report)
 };
 
 /// `traffic.served` and so on.

@@ -18,7 +18,7 @@ use verdict::{Subject, Verdict};
 use super::drain::drain;
 use super::judging::settle;
 use super::targets::read_texts;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Group, Receiver, Returns};
 use crate::drive::{pass_to, pass_until_exit};
 use crate::effects::RunningTrial;
 use crate::errors::{Fallible, Problem};
@@ -56,11 +56,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(!findings.some(|line| line.starts_with(\"outage\")), \"a rollout causes no outage\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
-        run: run_trial,
+        ..Function::new(Chapter::Cluster, Returns::Array, run_trial)
     },
     Function {
         name: "workloads",
-        group: Group::Objects,
         signatures: &["workloads()"],
         summary: "Returns the Deployments, StatefulSets and DaemonSets of all namespaces, except the system workloads \
             that the cluster option `like` installs. Each workload is a string such as `deployment/web -n shop`, which \
@@ -68,7 +67,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "for workload in workloads() { kubectl(`rollout restart ${workload}`); }",
         receiver: Receiver::Cluster,
         arity: 0..=0,
-        run: list_workloads,
+        ..Function::new(Chapter::Objects, Returns::Array, list_workloads)
     },
 ];
 

@@ -1,6 +1,6 @@
 //! The types of parameters and results in the definition file for editors. `?` stands for several types.
-//!
-//! Each script that a test of this package runs checks the types of its results.
+
+use crate::call::Returns;
 
 /// Each type with the names of its parameters.
 const PARAMETERS: [(&str, &str); 4] = [
@@ -14,37 +14,6 @@ const PARAMETERS: [(&str, &str); 4] = [
     ("int", "attempt exit_code id number status"),
 ];
 
-/// Each type with the functions that return it.
-const RESULTS: [(&str, &str); 12] = [
-    ("bool", "expect expect_eq expect_match expect_within"),
-    ("float", "quantity seconds"),
-    ("String", "chart leader now real_controller render"),
-    ("Array", "consolidate_nodes drain_nodes drift_nodes list nodes paths pods shuffled trial workloads"),
-    (
-        "Map",
-        "account apply apply_change curl differences etcdctl etcdctl_for etcdutl explain kubectl kubectl_for metrics \
-         placement resilience shell traffic_report why",
-    ),
-    (
-        "()",
-        "also_at_minimum always at custom_metric demand end eventually external_metric heal mark \
-         never next_edit node_relief not_judged note on_exec prints registry_up restart resume run_for \
-         scheduler_plugin snapshot snapshot_trace stop try_templates webhook_up within",
-    ),
-    ("Cluster", "cluster"),
-    ("Copy", "fork"),
-    ("Process", "start"),
-    ("Traffic", "traffic"),
-    ("Load", "load"),
-    (
-        "Fault",
-        "chaos clock_skew crash cut device_down disk during fail_requests full_disk hang health kill_container \
-         node_pressure packet_loss partition pod_network_down registry_down registry_lacks registry_limited \
-         registry_slow shutdown slow_cpu slow_link terminate volume_down volume_grows watch_delay watch_drop \
-         webhook_down webhook_slow",
-    ),
-];
-
 pub(crate) fn find_parameter_type(function: &str, parameter: &str) -> &'static str {
     match (function, parameter) {
         ("expect", "condition") => "bool",
@@ -55,34 +24,50 @@ pub(crate) fn find_parameter_type(function: &str, parameter: &str) -> &'static s
         ("run", "other") | ("differences", "other") => "Copy",
         ("traffic_report", "traffic") => "Traffic",
         ("shuffled", "list") | ("trial", "workloads") | ("next_edit", "pairs") => "Array",
-        _ => look_up(&PARAMETERS, parameter),
+        _ => {
+            let row = PARAMETERS.iter().find(|(_, names)| names.split_whitespace().any(|name| name == parameter));
+            row.map_or("?", |(type_name, _)| type_name)
+        }
     }
 }
 
-pub(crate) fn find_result_type(function: &str) -> &'static str {
-    look_up(&RESULTS, function)
-}
-
-fn look_up(table: &[(&'static str, &str)], name: &str) -> &'static str {
-    table.iter().find(|(_, names)| names.split_whitespace().any(|it| it == name)).map_or("?", |(own, _)| own)
+pub(crate) fn name_result_type(returns: Returns) -> &'static str {
+    match returns {
+        Returns::Nothing => "()",
+        Returns::Any | Returns::RecordOrOther | Returns::Object | Returns::Clients => "?",
+        Returns::Bool => "bool",
+        Returns::Float => "float",
+        Returns::Text => "String",
+        Returns::Array | Returns::Objects => "Array",
+        Returns::Map | Returns::Record => "Map",
+        Returns::Cluster => "Cluster",
+        Returns::Copy => "Copy",
+        Returns::Process => "Process",
+        Returns::Traffic => "Traffic",
+        Returns::Load => "Load",
+        Returns::Fault(_) => "Fault",
+    }
 }
 
 #[cfg(test)]
-pub(super) fn check_result(function: &str, result: &rhai::Dynamic) {
-    let fits = match find_result_type(function) {
-        "bool" => result.is_bool(),
-        "float" => result.is_float(),
-        "String" => result.is_string(),
-        "Array" => result.is_array() || result.is::<super::listing::Listing>(),
-        "Map" => result.is_map(),
-        "()" => result.is_unit(),
-        "Fault" => result.is::<crate::host::FaultHandle>(),
-        "Cluster" => result.is::<crate::values::Cluster>(),
-        "Copy" => result.is::<super::futures::Future>(),
-        "Process" => result.is::<crate::values::Handle>(),
-        "Traffic" => result.is::<super::traffic::TrafficHandle>(),
-        "Load" => result.is::<super::load::LoadHandle>(),
-        _ => true,
+pub(super) fn check_result(function: &super::Function, result: &rhai::Dynamic) {
+    let is_fault = result.is::<crate::host::FaultHandle>();
+    let fits = match function.returns {
+        Returns::Nothing => result.is_unit(),
+        // `run` passes on the result of its closure. Any other function with such a result is a fault.
+        Returns::Any | Returns::RecordOrOther | Returns::Object => !is_fault || function.name == "run",
+        Returns::Bool => result.is_bool(),
+        Returns::Float => result.is_float(),
+        Returns::Text => result.is_string(),
+        Returns::Array | Returns::Objects => result.is_array() || result.is::<super::listing::Listing>(),
+        Returns::Map | Returns::Record => result.is_map(),
+        Returns::Cluster => result.is::<crate::values::Cluster>(),
+        Returns::Copy => result.is::<super::futures::Future>(),
+        Returns::Process => result.is::<crate::values::Handle>(),
+        Returns::Traffic => result.is::<super::traffic::TrafficHandle>(),
+        Returns::Load => result.is::<super::load::LoadHandle>(),
+        Returns::Clients => result.is::<super::api_server::ClientsHandle>(),
+        Returns::Fault(_) => is_fault,
     };
-    assert!(fits, "`{function}` has returned {}", result.type_name());
+    assert!(fits, "`{}` has returned {}", function.name, result.type_name());
 }

@@ -8,7 +8,7 @@ use wavetank_engine::kernel::Duration;
 
 use super::endings::begin;
 use super::faults::act;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 
@@ -19,7 +19,6 @@ const MAX_TIME_PER_FILE: Duration = Duration::from_secs(1);
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "volume_grows",
-        group: Group::Faults,
         signatures: &["volume_grows(target, rate)", "volume_grows(target, rate, #{ … })"],
         summary: "Lets the program of a pod write to a volume at a rate such as `\"2Gi/h\"`, until the fault ends. \
             `target` is a claim, or [pods](#targets) together with the option `volume`. The bytes go into the file \
@@ -33,11 +32,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(get(\"pod/db\").restarts > 0, \"the full volume ends the program\");",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: grow,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::Heal), grow)
     },
     Function {
         name: "volume_down",
-        group: Group::Faults,
         signatures: &["volume_down(what)"],
         summary: "Makes mounts hang until the fault ends. `what` is a claim, the `server` of NFS volumes, or a CSI \
             driver. A new pod stays in ContainerCreating, and gets `FailedMount` each time that an attempt gives up \
@@ -54,14 +52,13 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect_eq(get(\"pod/media\").phase, \"Pending\", \"the pod waits for its volume\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: |call| {
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::Heal), |call| {
             let what = call.target_text(0, "claim or server")?;
             begin(call, |session| Actions::of(session).break_volume_server(&what))
-        },
+        })
     },
     Function {
         name: "volume_files",
-        group: Group::Faults,
         signatures: &["volume_files(claim, count)", "volume_files(claim, count, time_per_file)"],
         summary: "States how many files the volume of a claim has, besides those that simulated programs write. If a \
             pod has an `fsGroup`, the kubelet changes the owner of each file before the pod starts. That takes 2 ms a \
@@ -71,7 +68,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             volume_files(\"pvc/data\", 250000);",
         receiver: Receiver::Cluster,
         arity: 2..=3,
-        run: state_files,
+        ..Function::new(Chapter::Containers, Returns::Nothing, state_files)
     },
 ];
 

@@ -18,7 +18,7 @@ use super::objects::{in_namespace, look};
 use super::portions::Portion;
 use super::targets::{find_pods, find_selected, is_selected, read_selection, read_texts};
 use super::timeouts::Timeout;
-use super::{Call, Function, Group, Handle, Receiver};
+use super::{Call, Chapter, Function, Handle, Receiver, Returns};
 use crate::drive::{Test, pass_until};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -43,7 +43,6 @@ const CONDITIONS: [(&str, &[&str]); 8] = [
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "wait",
-    group: Group::Waiting,
     signatures: &["wait(target, state)", "wait(target, state, timeout)", "process.wait()", "process.wait(timeout)"],
     summary: "Runs the simulation until a [target](#targets) is in the given state. If that does not happen within the \
         timeout (2 minutes by default), the script stops with an error that describes the actual state, what the \
@@ -65,7 +64,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         wait(\"service/web\", \"deleted\");",
     receiver: Receiver::Cluster,
     arity: 1..=3,
-    run: wait,
+    ..Function::new(Chapter::Waiting, Returns::RecordOrOther, wait)
 }];
 
 fn wait(call: &Call<'_>) -> Fallible<Dynamic> {

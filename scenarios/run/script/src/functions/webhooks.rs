@@ -9,7 +9,7 @@ use simulation::transcript::Kind;
 use super::commands::{result, run_to_end};
 use super::controllers::{described, register};
 use super::endings::begin_with;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::closures::Role;
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
@@ -18,7 +18,6 @@ use crate::words::{CommandLine, one_line};
 pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "webhook",
-        group: Group::Controllers,
         signatures: &["webhook(name, #{ … })"],
         summary: "Installs an admission webhook that is written in the script. wavetank applies a \
             MutatingWebhookConfiguration or ValidatingWebhookConfiguration with the given name, and the closure \
@@ -36,11 +35,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: webhook,
+        ..Function::new(Chapter::Controllers, Returns::Any, webhook)
     },
     Function {
         name: "webhook_down",
-        group: Group::Faults,
         signatures: &["webhook_down(name)"],
         summary: "Stops the server of a [`webhook`](#webhook), but keeps the webhook's configuration. Connections to \
             the server are refused until the fault ends. With `failurePolicy: Fail`, the API server then rejects all \
@@ -52,11 +50,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             fault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: webhook_down,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::WebhookUp), webhook_down)
     },
     Function {
         name: "webhook_slow",
-        group: Group::Faults,
         signatures: &["webhook_slow(name, latency)"],
         summary: "Makes the server of a [`webhook`](#webhook) take `latency` for each response, until the fault ends. \
             A call to the webhook fails if it takes longer than the timeout in the webhook's configuration.",
@@ -66,11 +63,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"10s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        run: webhook_slow,
+        ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::WebhookUp), webhook_slow)
     },
     Function {
         name: "webhook_up",
-        group: Group::Faults,
         signatures: &["webhook_up(name)"],
         summary: "Ends the faults of `webhook_down` and `webhook_slow` for the named webhook.",
         example: "webhook(\"gate\", #{ rules: [#{ resources: [\"pods\"] }], admit: |request| allow() });\n\
@@ -80,7 +76,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             webhook_up(\"gate\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        run: webhook_up,
+        ..Function::new(Chapter::Repairs, Returns::Nothing, webhook_up)
     },
 ];
 

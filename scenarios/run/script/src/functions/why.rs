@@ -10,7 +10,7 @@ use wavetank_engine::trace::{Record, TraceLevel, What};
 use wavetank_reports::story::{self, Log, NoStory, Question, Selection, Step, Story};
 
 use super::targets::{choose_one, read_texts};
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
 
@@ -19,7 +19,6 @@ const RECORD_DELAY: Nanos = 1_000_000_000;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "why",
-    group: Group::Objects,
     signatures: &["why(\"KIND/NAME\")", "why(target, state)"],
     summary: "Explains when and why an object reached a state such as `\"Ready\"`, `\"Scheduled\"` or `\"Deleted\"`. \
         It prints the steps that led to the state, starting with the command that caused them, and the time that each \
@@ -44,7 +43,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         expect(story.took < 1.0, \"the pod was scheduled quickly\");",
     receiver: Receiver::Cluster,
     arity: 1..=3,
-    run: why,
+    ..Function::new(Chapter::Explanations, Returns::Map, why)
 }];
 
 fn why(call: &Call<'_>) -> Fallible<Dynamic> {

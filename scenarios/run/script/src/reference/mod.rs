@@ -6,12 +6,14 @@
 #[cfg(test)]
 mod example_tests;
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use simulation::spec::keys::{self, Key};
 use simulation::spec::network::{DNS, NETWORK};
 
-use crate::functions::{self, Function, Group, types};
+use crate::call::Chapter;
+use crate::functions::{self, Function, types};
 use crate::{closures, limits, object};
 
 const INTRODUCTION: &str = include_str!("introduction.md");
@@ -43,89 +45,78 @@ const COMMON: [(&str, &str); 20] = [
     ("check a condition throughout the run", r#"always(|| get("deployment/web").ready_replicas > 0, "web is up")"#),
 ];
 
-/// A heading of the reference with its functions.
-struct Chapter {
-    title: &'static str,
-    /// What holds for all of its functions; may be empty.
-    text: &'static str,
-    /// It has the functions of this group that no chapter names.
-    group: Option<Group>,
-    /// And these, separated by spaces.
-    names: &'static str,
-}
-
-const fn of_group(title: &'static str, group: Group) -> Chapter {
-    Chapter { title, text: "", group: Some(group), names: "" }
-}
-
-const fn named(title: &'static str, names: &'static str) -> Chapter {
-    Chapter { title, text: "", group: None, names }
-}
-
-const CHAPTERS: [Chapter; 18] = [
-    of_group("The cluster and settings", Group::Cluster),
-    of_group("kubectl and the shell", Group::Commands),
-    of_group("etcd", Group::Etcd),
-    of_group("Virtual time", Group::Time),
-    of_group("Waiting for a state", Group::Waiting),
-    Chapter { names: "quantity", ..of_group("Reading objects", Group::Objects) },
-    named("Explanations and metrics", "why explain measure placement"),
-    Chapter { text: include_str!("waiting.md"), ..of_group("Expectations", Group::Checks) },
-    named("Load and traffic", "traffic calls traffic_report demand external_metric custom_metric load"),
-    Chapter { text: include_str!("faults.md"), ..named("Faults", "end during chaos resilience") },
-    named(
-        "Processes and nodes",
-        "leader shuffled crash terminate hang slow_cpu clock_skew shutdown node_pressure add_node",
-    ),
-    named("Network and disks", "partition cut packet_loss slow_link watch_delay watch_drop disk full_disk"),
-    named(
-        "Containers and static pods",
-        "health fail_requests kill_container prints on_exec static_pod remove_static_pod",
-    ),
-    of_group("Registries, webhooks and other faults", Group::Faults),
-    Chapter {
-        text: "These functions end faults without a handle. You name the process, node or other part to repair, and it \
-            does not matter which call started the fault.\n",
-        ..named("Repairs by name", "heal restart resume registry_up node_relief webhook_up restore_static_pod")
-    },
-    of_group("Custom controllers, scheduler plugins and webhooks", Group::Controllers),
-    of_group("Notes and figures for the reader", Group::Prose),
-    Chapter {
-        text: "`wavetank serve --record` writes a session script, which replays what real clients did. That script \
-            calls these functions.\n",
-        ..named("Appendix: functions in session scripts", "request input hang_up webhook_at webhook_answer")
-    },
-];
-
-impl Chapter {
-    fn functions(&self) -> impl Iterator<Item = &'static Function> {
-        let is_named = |name: &str| CHAPTERS.iter().any(|chapter| chapter.names.split(' ').any(|it| it == name));
-        let rest = functions::all().filter(move |it| Some(it.group) == self.group && !is_named(it.name));
-        rest.chain(self.names.split(' ').filter_map(|name| functions::all().find(|it| it.name == name)))
+fn name_chapter(chapter: Chapter) -> &'static str {
+    match chapter {
+        Chapter::Cluster => "The cluster and settings",
+        Chapter::Commands => "kubectl and the shell",
+        Chapter::Etcd => "etcd",
+        Chapter::Time => "Virtual time",
+        Chapter::Waiting => "Waiting for a state",
+        Chapter::Objects => "Reading objects",
+        Chapter::Explanations => "Explanations and metrics",
+        Chapter::Checks => "Expectations",
+        Chapter::Load => "Load and traffic",
+        Chapter::Faults => "Faults",
+        Chapter::Processes => "Processes and nodes",
+        Chapter::Network => "Network and disks",
+        Chapter::Containers => "Containers and static pods",
+        Chapter::OtherFaults => "Registries, webhooks and other faults",
+        Chapter::Repairs => "Repairs by name",
+        Chapter::Controllers => "Custom controllers, scheduler plugins and webhooks",
+        Chapter::Prose => "Notes and figures for the reader",
+        Chapter::Sessions => "Appendix: functions in session scripts",
     }
+}
 
-    fn markdown(&self) -> String {
-        let gap = if self.text.is_empty() { "" } else { "\n" };
-        let functions: String = self.functions().map(entry).collect();
-        let after = match self.group {
-            Some(Group::Controllers) => inside(),
-            Some(Group::Objects) => shortcuts(),
-            _ => String::new(),
-        };
-        format!("\n## {}\n{gap}{}{functions}{after}", self.title, self.text)
+fn group_by_chapter() -> BTreeMap<Chapter, Vec<&'static Function>> {
+    let mut chapters: BTreeMap<Chapter, Vec<&Function>> = BTreeMap::new();
+    for function in functions::all() {
+        chapters.entry(function.chapter).or_default().push(function);
     }
+    chapters
+}
+
+fn write_chapter(chapter: Chapter, functions: &[&Function]) -> String {
+    let before = match chapter {
+        Chapter::Checks => include_str!("waiting.md"),
+        Chapter::Faults => include_str!("faults.md"),
+        Chapter::Repairs => {
+            "These functions end faults without a handle. You name the process, node or other part to repair, and it \
+            does not matter which call started the fault.\n"
+        }
+        Chapter::Sessions => {
+            "`wavetank serve --record` writes a session script, which replays what real clients did. That script \
+            calls these functions.\n"
+        }
+        _ => "",
+    };
+    let after = match chapter {
+        Chapter::Controllers => inside(),
+        Chapter::Objects => shortcuts(),
+        _ => String::new(),
+    };
+    let gap = if before.is_empty() { "" } else { "\n" };
+    let entries: String = functions.iter().map(|function| entry(function)).collect();
+    format!("\n## {}\n{gap}{before}{entries}{after}", name_chapter(chapter))
 }
 
 /// The reference as Markdown.
 pub fn markdown() -> String {
-    let [chapters @ .., appendix] = CHAPTERS.map(|chapter| chapter.markdown());
-    format!("{INTRODUCTION}{}{}{}{appendix}\n{OLDER_SPELLINGS}", contents(), chapters.concat(), bounds())
+    let mut out = format!("{INTRODUCTION}{}", contents());
+    for (chapter, functions) in group_by_chapter() {
+        // The limits come before the appendices.
+        if chapter == Chapter::Sessions {
+            out.push_str(&bounds());
+        }
+        out.push_str(&write_chapter(chapter, &functions));
+    }
+    format!("{out}\n{OLDER_SPELLINGS}")
 }
 
 /// The entry of one function as Markdown.
 #[doc(hidden)]
 pub fn describe_function(name: &str) -> Option<String> {
-    Some(entry(functions::all().find(|function| function.name == name)?).trim_start().to_owned())
+    Some(entry(functions::find(name)?).trim_start().to_owned())
 }
 
 /// The definition file from which Rhai's language server completes names and shows their documentation.
@@ -134,7 +125,7 @@ pub fn definitions() -> String {
     let mut out = String::from(
         "/// The functions of wavetank. `wavetank reference definitions` prints this file.\nmodule static;\n",
     );
-    for Function { name, signatures, summary, example, arity, .. } in functions::all() {
+    for Function { name, signatures, summary, example, arity, returns, .. } in functions::all() {
         let text = format!("`{}`\n\n{summary}\n\n```rhai\n{example}\n```", signatures.join("`, `"));
         let comment: String = text.lines().map(|line| format!("/// {line}").trim_end().to_owned() + "\n").collect();
         for count in arity.clone() {
@@ -144,7 +135,7 @@ pub fn definitions() -> String {
                 "" => format!("value_{place}: ?"),
                 _ => format!("{parameter}: {}", types::find_parameter_type(name, &parameter)),
             });
-            let result = types::find_result_type(name);
+            let result = types::name_result_type(*returns);
             let _ = writeln!(out, "\n{comment}fn {name}({}) -> {result};", parameters.collect::<Vec<_>>().join(", "));
         }
     }
@@ -170,10 +161,10 @@ fn contents() -> String {
         let _ = writeln!(out, "| {purpose} | [`{}`](#{name}) |", call.replace('|', "\\|"));
     }
     out += "\n## Contents\n\n| topic | functions |\n|---|---|\n";
-    for chapter in &CHAPTERS {
-        let links: Vec<String> = chapter.functions().map(|function| format!("[`{0}`](#{0})", function.name)).collect();
+    for (chapter, functions) in group_by_chapter() {
+        let links: Vec<String> = functions.iter().map(|function| format!("[`{0}`](#{0})", function.name)).collect();
         // Writing to a string cannot fail.
-        let _ = writeln!(out, "| {} | {} |", chapter.title, links.join(", "));
+        let _ = writeln!(out, "| {} | {} |", name_chapter(chapter), links.join(", "));
     }
     out
 }
@@ -322,9 +313,6 @@ mod tests {
         let text = markdown();
         for function in functions::all() {
             assert_eq!(text.matches(&format!("### {}\n", function.name)).count(), 1, "{}", function.name);
-        }
-        for name in CHAPTERS.iter().flat_map(|chapter| chapter.names.split_whitespace()) {
-            assert!(functions::all().any(|function| function.name == name), "there is no function {name}");
         }
         assert!(text.contains("| pods | `ready` |") && text.contains("| `operations` | 100,000,000 |"));
     }

@@ -126,3 +126,30 @@ fn the_report_counts_requests_of_the_workload_that_a_service_selects() {
          expect(of.call(\"deployment/other\").requests == (), `${report}`);",
     );
 }
+
+#[test]
+fn the_end_of_expired_certificates_lets_the_control_plane_work_again() {
+    let text = shown(
+        "let replaced = certificates_expire(\"1h\"); let expiry = certificates_expire(\"1s\"); run_for(\"1m\");
+        replaced.end();
+        expect(kubectl(\"get nodes\").code != 0, \"the later expiry stays\");
+        expiry.end();
+        kubectl(\"create deployment web --image=nginx:1.25\"); wait(\"deployment/web\", \"Available\", \"6m\");",
+    );
+    assert!(!text.contains('✗'), "{text}");
+}
+
+#[test]
+fn the_end_of_a_size_of_the_api_servers_keeps_the_other_changes() {
+    let find_size = |ends: &str| {
+        let run = super::plain(&format!(
+            "cluster(#{{ api_server: #{{ cpu: 4 }} }});
+            let first = api_server(#{{ cpu: 1, memory: \"8Gi\" }}); let second = api_server(#{{ cpu: 2 }}); {ends}"
+        ));
+        let size = run.session.unwrap().world().setup().api_server;
+        (size.cpu, size.memory)
+    };
+    assert_eq!(find_size("first.end();"), (Some(2_000), None));
+    assert_eq!(find_size("second.end();"), (Some(1_000), Some(8 << 30)));
+    assert_eq!(find_size("first.end(); second.end(); first.end();"), (Some(4_000), None));
+}

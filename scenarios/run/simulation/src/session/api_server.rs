@@ -1,12 +1,27 @@
-//! What a script sets for the API servers: their size, and pods that are their clients.
+//! What a script sets for the API servers: their size, their certificates, and pods that are their clients.
+
+use std::collections::BTreeMap;
 
 use diagnostics::Diagnostic;
 use serde_json::Value;
+use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::{Key, Kind};
+use wavetank_engine::protocol::capacity::ApiServerSize;
 use wavetank_engine::protocol::user::User;
+use wavetank_engine::world::CERTIFICATE_LIFETIME;
 
-use super::{Actions, Session};
+use super::endings::Part;
+use super::{Actions, Nanos, Session};
 use crate::{duration, kinds, spec};
+
+/// The changes of the API servers' size that have not been ended.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Resizes {
+    /// The size without any of these changes.
+    original: ApiServerSize,
+    /// The settings of each change, by its number.
+    active: BTreeMap<u64, Value>,
+}
 
 impl Session {
     /// The uids of the FlowSchema and of the priority level that a request of this user matches.
@@ -40,9 +55,51 @@ impl Actions<'_> {
     }
 
     pub fn resize_api_servers(&mut self, size: &Value) -> Result<String, Diagnostic> {
-        self.session.world.resize_api_servers(spec::api_server::size(size, self.session.world.setup().api_server)?);
-        let given = size.as_object().into_iter().flatten();
-        let word = |(key, value): (&String, &Value)| format!("{key} {}", value.to_string().trim_matches('"'));
-        Ok(format!("size of kube-apiserver: {}", given.map(word).collect::<Vec<_>>().join(", ")))
+        let before = self.session.world.setup().api_server;
+        self.session.world.resize_api_servers(spec::api_server::size(size, before)?);
+
+        let number = self.session.endings.start_numbered(Part::Resize);
+        let resizes = &mut self.session.endings.resizes;
+        if resizes.active.is_empty() {
+            resizes.original = before;
+        }
+        resizes.active.insert(number, size.clone());
+        Ok(describe_size(size))
     }
+
+    /// Takes back one change of the size. The other changes stay, whether they are earlier or later.
+    pub(super) fn end_resize(&mut self, number: u64) -> Option<String> {
+        let resizes = &mut self.session.endings.resizes;
+        let ended = resizes.active.remove(&number)?;
+        let mut size = resizes.original;
+        for settings in resizes.active.values() {
+            size = spec::api_server::size(settings, size).expect("the settings were valid when they were given");
+        }
+        self.session.world.resize_api_servers(size);
+        Some(format!("ended: {}", describe_size(&ended)))
+    }
+
+    /// Lets the certificates of the control plane expire after this time.
+    #[doc(hidden)]
+    pub fn expire_certificates(&mut self, after: Nanos) -> Result<String, Diagnostic> {
+        if after > CERTIFICATE_LIFETIME.as_nanos() {
+            return Err(Diagnostic::new("certificates are valid for at most one year, 8760h"));
+        }
+        self.session.world.expire_certificates(Duration::from_nanos(after));
+        self.session.endings.expiry = Some(self.session.endings.start_numbered(Part::Expiry));
+        Ok(format!("the certificates of the control plane expire in {}", duration::text(after)))
+    }
+
+    /// Does nothing if a later expiry has replaced this one.
+    pub(super) fn end_expiry(&mut self, number: u64) -> Option<String> {
+        self.session.endings.expiry.take_if(|latest| *latest == number)?;
+        self.session.world.expire_certificates(CERTIFICATE_LIFETIME);
+        Some("the certificates of the control plane are valid for another year".to_owned())
+    }
+}
+
+fn describe_size(size: &Value) -> String {
+    let given = size.as_object().into_iter().flatten();
+    let word = |(key, value): (&String, &Value)| format!("{key} {}", value.to_string().trim_matches('"'));
+    format!("size of kube-apiserver: {}", given.map(word).collect::<Vec<_>>().join(", "))
 }

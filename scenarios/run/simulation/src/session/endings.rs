@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 use wavetank_engine::faults::FaultId;
 use wavetank_engine::objects::Name;
 
-use super::Session;
+use super::api_server::Resizes;
 use super::programs::ProbeSetting;
+use super::real_controllers::Supervisor;
+use super::{Actions, Session};
 
 /// What some calls have started. It is valid for their session, and for copies that are made afterwards.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +23,12 @@ pub(super) enum Part {
     Probes(usize),
     /// The number of the removal of a static pod's manifest.
     Removal(u64),
+    /// The number of a change of the API servers' size.
+    Resize(u64),
+    /// The number of an expiry of the control plane's certificates.
+    Expiry(u64),
+    /// The number of a fault that is aimed at a write of a real controller.
+    Write(u64),
 }
 
 /// What can be ended although the engine does not count it as a fault.
@@ -32,7 +40,10 @@ pub(super) struct Endings {
     pub probes: Vec<ProbeSetting>,
     /// The manifests that are moved away, by node and file, with the number of the removal.
     pub removed: BTreeMap<(u32, Name), u64>,
-    removals: u64,
+    pub resizes: Resizes,
+    /// The number of the latest expiry of certificates, until that expiry is ended.
+    pub expiry: Option<u64>,
+    last_number: u64,
     /// What is taken back when a fault ends.
     pub undo: Vec<(FaultId, super::pod_faults::Undo)>,
 }
@@ -51,11 +62,17 @@ impl Endings {
         }
     }
 
+    /// Starts a part of this kind, and returns its number.
+    pub fn start_numbered(&mut self, kind: fn(u64) -> Part) -> u64 {
+        self.last_number += 1;
+        self.started(kind(self.last_number));
+        self.last_number
+    }
+
     /// A manifest was moved away.
     pub fn add_removal(&mut self, node: u32, file: Name) {
-        self.removals += 1;
-        self.removed.insert((node, file), self.removals);
-        self.started(Part::Removal(self.removals));
+        let number = self.start_numbered(Part::Removal);
+        self.removed.insert((node, file), number);
     }
 }
 
@@ -76,6 +93,9 @@ impl Session {
                 Part::Fault(id) => faults.push(id),
                 Part::Probes(number) => lines.extend(self.end_health(number)),
                 Part::Removal(number) => lines.extend(self.end_removal(number)),
+                Part::Resize(number) => lines.extend(Actions::of(self).end_resize(number)),
+                Part::Expiry(number) => lines.extend(Actions::of(self).end_expiry(number)),
+                Part::Write(number) => lines.extend(Supervisor::of(self).end_write_fault(number)),
             }
         }
         let names = self.end_faults(&faults);

@@ -9,7 +9,7 @@ use simulation::findings::change::Objection;
 use simulation::session::{Exit, Nanos, ProcessId, Session};
 
 use super::effects::warn_of_refusal;
-use super::{Call, Function, Group, Receiver};
+use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::{to_json, to_script};
 use crate::drive::{pass_to, pass_until_exit};
 use crate::errors::Fallible;
@@ -18,7 +18,6 @@ use crate::outline::Item;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "apply_change",
-    group: Group::Commands,
     signatures: &["apply_change(#{ … })"],
     summary: "Installs or upgrades manifests [as Helm, Flux and Argo CD do](check.md#how-a-change-is-applied), and \
         runs their hooks. It does not wait for rollouts to finish.\n\n\
@@ -45,7 +44,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         expect(made.ok, \"the change is made\");",
     receiver: Receiver::Cluster,
     arity: 1..=1,
-    run: apply_change,
+    ..Function::new(Chapter::Commands, Returns::Record, apply_change)
 }];
 
 fn apply_change(call: &Call<'_>) -> Fallible<Dynamic> {

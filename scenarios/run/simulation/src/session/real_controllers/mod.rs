@@ -85,8 +85,10 @@ struct RealController {
     name: String,
     number: u8,
     life: Option<Life>,
-    /// The faults that wait for their writes.
-    armed: Vec<(WriteName, WriteFault)>,
+    /// The faults that wait for their writes. Those of a script have a number, by which the script can end them.
+    armed: Vec<(WriteName, WriteFault, Option<u64>)>,
+    /// The number of the latest long crash that has happened.
+    long_crash: Option<u64>,
     hold: Option<Hold>,
     quiet: Quiet,
     restarts: Restarts,
@@ -245,6 +247,7 @@ impl<'a> Supervisor<'a> {
             life: None,
             hold: None,
             armed: Vec::new(),
+            long_crash: None,
             quiet: Quiet::default(),
             partial: String::new(),
             record: TrialRecord::default(),

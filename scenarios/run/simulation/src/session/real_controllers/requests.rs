@@ -13,6 +13,7 @@ use wavetank_engine::process::Process;
 
 use super::reads::Outcome;
 use super::{ControllerError, RealController, SECOND, Setback, StoredWrite, Supervisor};
+use crate::session::endings::Part;
 use crate::session::{CallId, Nanos, wall};
 
 /// Marks the number of the other client's write that causes a conflict.
@@ -60,11 +61,33 @@ impl Hold {
 impl Supervisor<'_> {
     /// Aims a fault at a later write. Its occurrence counts from the first start of the controller.
     pub fn fail_write(&mut self, name: &str, write: WriteName, fault: WriteFault) -> Result<String, ControllerError> {
-        self.with_real_controller(name, |_, controller| {
+        self.with_real_controller(name, |supervisor, controller| {
             let line = format!("{name}: {write} {}", fault.describe());
-            controller.armed.push((write, fault));
+            let number = supervisor.session.endings.start_numbered(Part::Write);
+            controller.armed.push((write, fault, Some(number)));
             Ok(format!("when it comes, {line}"))
         })
+    }
+
+    /// Cancels a fault of [`Supervisor::fail_write`], or starts the controller that the fault has left down.
+    pub(in crate::session) fn end_write_fault(&mut self, number: u64) -> Option<String> {
+        self.with_real_controllers(|supervisor, state| {
+            state.all.iter_mut().find_map(|controller| supervisor.end_write_fault_of(controller, number))
+        })?
+    }
+
+    fn end_write_fault_of(&mut self, controller: &mut RealController, number: u64) -> Option<String> {
+        if let Some(place) = controller.armed.iter().position(|(.., armed)| *armed == Some(number)) {
+            let (write, fault, _) = controller.armed.remove(place);
+            return Some(format!("cancelled: {}: {write} {}", controller.name, fault.describe()));
+        }
+        controller.long_crash.take_if(|latest| *latest == number)?;
+        // The script may have restarted the controller since, and stopped it with another fault.
+        let process = Process::Custom(controller.number);
+        if self.session.world.faults_in_force().any(|(.., parts)| parts.iter().any(|part| part.keeps_down(process))) {
+            return None;
+        }
+        self.session.restart(&controller.name).ok()
     }
 
     /// Holds the events of a controller's watches until the fault ends; the watches then expire.
@@ -161,16 +184,18 @@ impl Supervisor<'_> {
         is_possible: impl Fn(WriteFault) -> bool,
     ) -> Option<WriteFault> {
         let stored = &controller.record.writes;
-        let place = controller.armed.iter().position(|(name, fault)| {
+        let place = controller.armed.iter().position(|(name, fault, _)| {
             let earlier = || stored.iter().filter(|stored| name.write.includes(&stored.write)).count();
             is_possible(*fault) && name.write.includes(write) && earlier() + 1 == name.occurrence
         })?;
 
-        let (_, fault) = controller.armed.remove(place);
+        let (_, fault, number) = controller.armed.remove(place);
         let description = format!("{write} {}", fault.describe());
         self.session.mark(&description);
         controller.record.begin_fault(self.session.now(), &description);
-        if fault != WriteFault::LongCrash {
+        if fault == WriteFault::LongCrash {
+            controller.long_crash = number;
+        } else {
             controller.record.end_fault(self.session.now());
         }
         controller.quiet.awaits_retry |= fault != WriteFault::Lag;

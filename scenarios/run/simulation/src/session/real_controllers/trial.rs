@@ -107,7 +107,7 @@ impl RunningTrial {
 
     pub fn arm(&self, controller: &mut RealController) {
         match &self.trial.fault {
-            Some(ControllerFault::AtWrite(write, fault)) => controller.armed.push((write.clone(), *fault)),
+            Some(ControllerFault::AtWrite(write, fault)) => controller.armed.push((write.clone(), *fault, None)),
             Some(ControllerFault::AtRead(read)) => controller.record.reads.armed = Some(read.clone()),
             Some(ControllerFault::AtStep(..)) | None => {}
         }
