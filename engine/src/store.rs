@@ -30,6 +30,14 @@ impl<'a> Store<'a> {
         self.latest()?.store().get(&apiserver::key_in_etcd(kind, key))?.value.object().cloned()
     }
 
+    /// An object as stored in etcd.
+    pub fn stored(self, kind: Kind, key: &Key) -> Option<Arc<Object>> {
+        let path = format!("{}{}/{}", kind.key_prefix(), key.namespace, key.name);
+        let range = etcd::RangeRequest::new(etcd::KeyRange::Key(path.into()));
+        let reply = self.latest()?.store().range(&range).ok()?;
+        reply.kvs.first()?.value.object().cloned()
+    }
+
     /// The stored objects of a kind in a namespace.
     pub fn objects_in(self, kind: Kind, namespace: &str) -> Vec<Arc<Object>> {
         self.objects_below(format!("{}{namespace}/", kind.key_prefix()))

@@ -523,7 +523,7 @@ impl World {
         }
 
         if matches!(event, KubeletEvent::Evict) {
-            self.remove_deleted_folders(node, &mut effects);
+            disks::DisksMut::of(self).remove_deleted_folders(node, &mut effects);
         }
 
         if let Some(kubelet) = self.kubelets.get_mut(node as usize) {

@@ -9,6 +9,7 @@ use protocol::process::{Ending, Process};
 use protocol::trace::note::PodStep;
 use protocol::trace::{Note, What};
 
+use super::component_logs::ComponentLogs;
 use super::{World, evidence};
 
 /// Key of the links' random streams.
@@ -105,7 +106,7 @@ impl World {
             self.wake_status(node);
         }
         if self.setup.like.is_some() {
-            self.log_note(&note);
+            ComponentLogs::of(self).log_note(&note);
         }
         if let (What::Pod { step: PodStep::ContainerStarted, .. }, Agent::Kubelet(node), Some((_, key))) =
             (&note.what, note.by, &note.object)

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::World;
+use super::assumptions::Checks;
 use super::assumptions::clients::TokenOwner;
 use super::balancer::SILENCE;
 use super::rest::Part;
@@ -196,7 +197,7 @@ impl World {
                 all.of_pod.extend(before.remove_entry(&uid));
                 continue;
             }
-            let token = self.find_token_owner(pod);
+            let token = Checks::of(self).find_token_owner(pod);
             let all = &mut self.api_clients[usize::from(group)];
             all.started = (all.started + 1) & LOW as u32;
             let client = all.started;
@@ -227,7 +228,7 @@ impl World {
         let ended: Vec<Client> = before.into_values().filter_map(|(client, _)| all.clients.remove(&client)).collect();
         if all.figures.answered > 0 && all.next_memory_check <= self.now {
             all.next_memory_check = self.now + MEMORY_CHECK;
-            self.check_client_memory(&spec, &running);
+            Checks::of(self).check_client_memory(&spec, &running);
         }
         ended.into_iter().for_each(|client| self.unwatch(client.number));
         self.end_silent_watches(group, out);
@@ -398,7 +399,7 @@ impl World {
                     }
                     if let Some(owner) = client.token.clone() {
                         let spec = all.spec.clone();
-                        self.check_token(&spec, &owner);
+                        Checks::of(self).check_token(&spec, &owner);
                     }
                 }
                 Err(status) => self.client_failed(number, Some(status), out),

@@ -69,6 +69,14 @@ pub(super) struct Balancer {
 }
 
 impl Balancer {
+    #[inline]
+    pub fn server_of(&self, client: Endpoint, servers: usize) -> Option<u8> {
+        if servers == 1 {
+            return Some(0);
+        }
+        self.connections.get(&Client::Process(client)).copied()
+    }
+
     /// A server ended, with all connections to it.
     pub fn crashed(&mut self, server: u8) {
         self.connections.retain(|_, with| *with != server);
@@ -152,10 +160,7 @@ impl World {
 
     /// The API server to which a process is connected.
     pub(super) fn server_of(&self, client: Endpoint) -> Option<u8> {
-        if self.apiservers.len() == 1 {
-            return Some(0);
-        }
-        self.balancer.connections.get(&Client::Process(client)).copied()
+        self.balancer.server_of(client, self.apiservers.len())
     }
 
     fn connect(&mut self, client: Client) -> u8 {

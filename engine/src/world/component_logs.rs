@@ -10,12 +10,15 @@
 //! Left out, in the limits as "log lines of the control plane": those about certificates, caches and single requests.
 
 use super::World;
+use crate::store::Store;
 use ::etcd::EtcdNote;
 use kernel::Instant;
+use kubelet::Kubelet;
 use objects::{Key, Kind, json};
 use protocol::client::Agent;
 use protocol::distribution::{KUBE_PROXY, STATIC_PODS};
 use protocol::process::{Ending, Process};
+use protocol::setup::Setup;
 use protocol::trace::note::Change;
 use protocol::trace::{Note, What};
 
@@ -89,7 +92,25 @@ fn etcd(at: Instant, caller: &str, message: &str, fields: &str) -> String {
     format!("{{\"level\":\"info\",\"ts\":\"{time}\",\"caller\":\"{caller}\",\"msg\":\"{message}\"{comma}{fields}}}")
 }
 
-impl World {
+/// Writes to the logs of the components in pods.
+pub(super) struct ComponentLogs<'a> {
+    now: Instant,
+    setup: &'a Setup,
+    store: Store<'a>,
+    kubelets: &'a mut [Kubelet],
+}
+
+impl<'a> ComponentLogs<'a> {
+    #[inline]
+    pub fn of(world: &'a mut World) -> Self {
+        ComponentLogs {
+            now: world.now,
+            setup: &world.setup,
+            store: Store::of(&world.etcd),
+            kubelets: &mut world.kubelets,
+        }
+    }
+
     fn print(&mut self, process: Process, lines: &[String]) {
         let node = self.setup.pod_of(process).map(|(node, _)| node as usize);
         if let Some(kubelet) = node.and_then(|node| self.kubelets.get_mut(node)) {
@@ -112,7 +133,7 @@ impl World {
     /// The container of a component has started.
     pub(super) fn log_start(&mut self, process: Process) {
         let now = self.now;
-        let setup = self.setup.clone();
+        let setup = self.setup;
         let Some((node, component)) = setup.pod_of(process) else { return };
         let port = setup.like.map_or(6443, |like| like.api_port()).to_string();
         let filled = |text: &str| text.replace("{ip}", &setup.node_ip(node).to_string()).replace("{port}", &port);
@@ -149,7 +170,7 @@ impl World {
                 klog(now, ('I', "leaderelection.go:272", &lease("kube-controller-manager"))),
             ),
             (What::Etcd(EtcdNote::Leader { member, term }), Agent::Etcd(n)) => {
-                let id = |n: u8| self.store().latest().map_or(0, |member| member.store().members().id(n));
+                let id = |n: u8| self.store.latest().map_or(0, |member| member.store().members().id(n));
                 let text = format!("raft.node: {:x} elected leader {:x} at term {term}", id(n), id(*member));
                 (Process::Etcd(n), etcd(now, "raft/node.go:370", &text, ""))
             }
@@ -165,7 +186,7 @@ impl World {
 
     /// The API server's line about the address of a new Service.
     fn allocated(&self, key: &Key) -> Option<String> {
-        let service = json::to_json(&*self.stored(Kind::Service, key)?);
+        let service = json::to_json(&*self.store.stored(Kind::Service, key)?);
         let address = service["spec"]["clusterIP"].as_str().filter(|address| *address != "None")?;
         let text = format!(
             "\"allocated clusterIPs\" service=\"{}/{}\" clusterIPs={{\"IPv4\":\"{address}\"}}",

@@ -9,19 +9,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use apiserver::ApiServerEvent;
+use apiserver::{ApiServer, ApiServerEvent};
+use etcd::Member;
 use kernel::out::RecordId;
-use kernel::{Duration, Endpoint, Instant};
+use kernel::{Duration, Endpoint, Instant, Network};
 use protocol::assumption::AssumptionKind;
 use protocol::component_probe::{ComponentProbe, ProbeGet};
-use protocol::event::{Event, Queued};
+use protocol::event::{EtcdValue, Event, Queued};
 use protocol::inside::InsideEvent;
 use protocol::kubelet::{Outcome, Override, ProbeKind};
 use protocol::process::Process;
+use protocol::setup::Setup;
 
 use super::active_faults::Target;
+use super::component_logs::ComponentLogs;
+use super::cpu_shortage::CpuShortages;
+use super::faults::Faults;
+use super::hanging::{Hanging, some_member_hangs};
 use super::{StartEffect, World};
 use crate::faults::Fault;
+use crate::packet_path::Health;
 
 /// The paths that a client without credentials may read.
 const OPEN_PATHS: [&str; 3] = ["/healthz", "/livez", "/readyz"];
@@ -55,7 +62,7 @@ impl World {
         self.component_probes.is_check_due = false;
         let members = (0..self.setup.etcd_members).map(Process::Etcd);
         for process in Vec::from_iter(members.chain(Process::control_plane(&self.setup))) {
-            if self.is_running(process) && !self.is_surely_healthy(process) {
+            if self.is_running(process) && !ComponentHealth::of(self).is_surely_healthy(process) {
                 self.override_component(process, Override::Doubted);
             }
         }
@@ -63,13 +70,9 @@ impl World {
         self.end_servers_without_etcd();
     }
 
-    fn runs_some_member(&self) -> bool {
-        self.etcd.iter().any(|member| member.running())
-    }
-
     fn end_servers_without_etcd(&mut self) {
         let deadlines = std::mem::take(&mut self.component_probes.dial_deadlines);
-        if self.runs_some_member() {
+        if ComponentHealth::of(self).runs_some_member() {
             return;
         }
         for (number, deadline) in deadlines {
@@ -77,8 +80,8 @@ impl World {
             if self.now < deadline {
                 self.component_probes.dial_deadlines.insert(number, deadline);
             } else if self.is_running(server) {
-                self.log_lines(server, &[WITHOUT_ETCD.to_owned()]);
-                let cause = self.find_fault_of_etcd().unwrap_or(self.cause);
+                ComponentLogs::of(self).log_lines(server, &[WITHOUT_ETCD.to_owned()]);
+                let cause = ComponentHealth::of(self).find_fault_of_etcd().unwrap_or(self.cause);
                 self.because(cause, |world| world.override_component(server, Override::Exits(255)));
             }
         }
@@ -86,7 +89,7 @@ impl World {
 
     /// The manifest of an API server names only the member on its node, but the simulated server knows all members.
     fn report_lost_local_members(&mut self) {
-        if !self.runs_some_member() || self.etcd.len() < 2 {
+        if !ComponentHealth::of(self).runs_some_member() || self.etcd.len() < 2 {
             return;
         }
         for number in 0..self.setup.etcd_members {
@@ -108,31 +111,12 @@ impl World {
         if !self.component_probes.started.insert(process) || self.start_problems.contains_key(&process) {
             self.override_component(process, Override::Doubted);
             if let Process::ApiServer(number) = process
-                && !self.runs_some_member()
+                && !ComponentHealth::of(self).runs_some_member()
             {
                 self.component_probes.dial_deadlines.insert(number, self.now + DIAL_TIMEOUT);
                 self.push_inside(DIAL_TIMEOUT, InsideEvent::CheckComponents, self.cause);
             }
         }
-    }
-
-    fn is_surely_healthy(&self, process: Process) -> bool {
-        let is_well = match process {
-            Process::ApiServer(number) => {
-                self.apiservers[usize::from(number)].is_up(self.now) && self.is_etcd_unhindered()
-            }
-            Process::Etcd(_) => self.is_etcd_unhindered(),
-            _ => true,
-        };
-        is_well && !self.is_hanging(process)
-    }
-
-    fn is_etcd_unhindered(&self) -> bool {
-        let is_of_etcd = |endpoint: &Endpoint| matches!(endpoint, Endpoint::Etcd(_));
-        self.etcd.iter().all(|it| it.is_unhindered(&self.setup.profile.etcd, self.now) && it.raft().leader().is_some())
-            && !self.some_member_hangs()
-            && !self.starved.keys().any(|process| is_of_etcd(&process.endpoint()))
-            && !self.network.unhealthy().iter().any(|(from, to)| is_of_etcd(from) || is_of_etcd(to))
     }
 
     #[expect(deprecated, reason = "programs that use the library may still set these effects")]
@@ -160,7 +144,7 @@ impl World {
             Process::Etcd(_) if is_unconnected => Outcome::Ok,
             Process::Etcd(member) => match self.check_etcd_health(member, &path) {
                 // A linearizable read waits for a leader.
-                503 if !probe.has_waited && !self.has_etcd_leader(member) => {
+                503 if !probe.has_waited && !ComponentHealth::of(self).has_etcd_leader(member) => {
                     let again = InsideEvent::Probe(ComponentProbe { has_waited: true, ..probe });
                     return self.push_inside(self.setup.profile.etcd.request_timeout, again, cause);
                 }
@@ -169,7 +153,7 @@ impl World {
             _ if !is_tls => Outcome::Status(400),
             _ if !OPEN_PATHS.contains(&plain_path) => Outcome::Status(403),
             Process::ControllerManager(_) if plain_path != "/healthz" => Outcome::Status(404),
-            Process::ApiServer(number) if !is_unconnected && !self.is_surely_healthy(process) => {
+            Process::ApiServer(number) if !is_unconnected && !ComponentHealth::of(self).is_surely_healthy(process) => {
                 let event = Event::ApiServer(number, ApiServerEvent::Probe { which, path });
                 return self.push(self.now, Endpoint::Outside, Queued::to_any(event, cause));
             }
@@ -185,27 +169,13 @@ impl World {
                 .override_component(process, Override::Answers { which, outcome: Outcome::Ok, is_healthy: false });
         }
         let is_success = matches!(outcome, Outcome::Ok | Outcome::Status(200));
-        let is_healthy = is_success && self.is_surely_healthy(process);
-        let needs_etcd = matches!(outcome, Outcome::Status(500 | 503)) && !self.is_etcd_unhindered();
-        let cause = if needs_etcd { self.find_fault_of_etcd().unwrap_or(cause) } else { cause };
+        let is_healthy = is_success && ComponentHealth::of(self).is_surely_healthy(process);
+        let needs_etcd =
+            matches!(outcome, Outcome::Status(500 | 503)) && !ComponentHealth::of(self).is_etcd_unhindered();
+        let cause = if needs_etcd { ComponentHealth::of(self).find_fault_of_etcd().unwrap_or(cause) } else { cause };
         self.because(cause, |world| {
             world.override_component(process, Override::Answers { which, outcome, is_healthy })
         });
-    }
-
-    /// The record of the newest active fault that strikes a member of etcd or its machine.
-    fn find_fault_of_etcd(&self) -> Option<RecordId> {
-        let strikes_etcd = |part: &Fault| match part {
-            Fault::NoPower(node) | Fault::ShutDown(node) => *node < self.setup.etcd_members.into(),
-            Fault::Clock { .. } => false,
-            other => other.strikes().iter().any(|endpoint| matches!(endpoint, Some(Endpoint::Etcd(_)))),
-        };
-        let (id, ..) = self.faults_in_force().filter(|(_, _, parts)| parts.iter().any(strikes_etcd)).last()?;
-        self.faults.record_of(id)
-    }
-
-    fn has_etcd_leader(&self, member: u8) -> bool {
-        self.etcd[usize::from(member)].raft().leader().is_some()
     }
 
     /// The status with which a running member of etcd answers at a path of its health checks.
@@ -213,7 +183,7 @@ impl World {
     pub fn check_etcd_health(&self, member: u8, path: &str) -> u16 {
         let (path, query) = path.split_once('?').unwrap_or((path, ""));
         let has = |option: &str| query.split('&').any(|given| given == option);
-        let has_leader = self.has_etcd_leader(member);
+        let has_leader = ComponentHealth::of(self).has_etcd_leader(member);
         let is_healthy = match path {
             "/livez" => true,
             "/readyz" => has_leader || has("exclude=linearizable_read"),
@@ -229,5 +199,73 @@ impl World {
 
     fn push_inside(&mut self, wait: Duration, event: InsideEvent, cause: RecordId) {
         self.push(self.now + wait, Endpoint::Outside, Queued::to_any(Event::Inside(Box::new(event)), cause));
+    }
+}
+
+/// Judges whether the components of the control plane would pass their probes.
+struct ComponentHealth<'a> {
+    now: Instant,
+    setup: &'a Setup,
+    health: &'a dyn Health,
+    etcd: &'a [Member<EtcdValue>],
+    apiservers: &'a [ApiServer],
+    network: &'a Network,
+    faults: &'a Faults,
+    hanging: &'a Hanging,
+    starved: &'a CpuShortages,
+}
+
+impl<'a> ComponentHealth<'a> {
+    #[inline]
+    pub fn of(world: &'a World) -> Self {
+        ComponentHealth {
+            now: world.now,
+            setup: &world.setup,
+            health: world,
+            etcd: &world.etcd,
+            apiservers: &world.apiservers,
+            network: &world.network,
+            faults: &world.faults,
+            hanging: &world.hanging,
+            starved: &world.starved,
+        }
+    }
+
+    fn runs_some_member(&self) -> bool {
+        self.etcd.iter().any(|member| member.running())
+    }
+
+    fn is_surely_healthy(&self, process: Process) -> bool {
+        let is_well = match process {
+            Process::ApiServer(number) => {
+                self.apiservers[usize::from(number)].is_up(self.now) && self.is_etcd_unhindered()
+            }
+            Process::Etcd(_) => self.is_etcd_unhindered(),
+            _ => true,
+        };
+        is_well && !self.health.is_hanging(process)
+    }
+
+    fn is_etcd_unhindered(&self) -> bool {
+        let is_of_etcd = |endpoint: &Endpoint| matches!(endpoint, Endpoint::Etcd(_));
+        self.etcd.iter().all(|it| it.is_unhindered(&self.setup.profile.etcd, self.now) && it.raft().leader().is_some())
+            && !some_member_hangs(self.hanging)
+            && !self.starved.keys().any(|process| is_of_etcd(&process.endpoint()))
+            && !self.network.unhealthy().iter().any(|(from, to)| is_of_etcd(from) || is_of_etcd(to))
+    }
+
+    /// The record of the newest active fault that strikes a member of etcd or its machine.
+    fn find_fault_of_etcd(&self) -> Option<RecordId> {
+        let strikes_etcd = |part: &Fault| match part {
+            Fault::NoPower(node) | Fault::ShutDown(node) => *node < self.setup.etcd_members.into(),
+            Fault::Clock { .. } => false,
+            other => other.strikes().iter().any(|endpoint| matches!(endpoint, Some(Endpoint::Etcd(_)))),
+        };
+        let (id, ..) = self.faults.in_force().filter(|(_, _, parts)| parts.iter().any(strikes_etcd)).last()?;
+        self.faults.record_of(id)
+    }
+
+    fn has_etcd_leader(&self, member: u8) -> bool {
+        self.etcd[usize::from(member)].raft().leader().is_some()
     }
 }

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use super::World;
+use super::component_logs::ComponentLogs;
 use kernel::out::RecordId;
 use kubelet::program_override::{Override, ProgramOverride};
 use kubelet::{KubeletEvent, read_static_pod};
@@ -52,7 +53,7 @@ impl World {
             ContainerStep::Started if self.faults.keep_down(process) => self.exit_container(process, KILLED),
             ContainerStep::Started if !self.meet_start_problem(process) => {}
             ContainerStep::Started => {
-                self.log_start(process);
+                ComponentLogs::of(self).log_start(process);
                 self.start_because(process, cause);
             }
             ContainerStep::Signalled => {
@@ -73,7 +74,7 @@ impl World {
     /// A process has ended: its container, if there is one, exits.
     pub(super) fn container_of_ended(&mut self, process: Process, how: Ending) {
         if self.setup.like.is_some() {
-            self.log_end(process, how);
+            ComponentLogs::of(self).log_end(process, how);
             match how {
                 Ending::OutOfMemory => self.exhaust_machine(process),
                 _ => self.exit_container(process, how.code().unwrap_or(0)),

@@ -6,13 +6,18 @@ use std::sync::Arc;
 use container::files::{Node, Tree};
 use container::images::{Base, Image};
 use k8s_openapi::api::core::v1 as api;
+use kubelet::Kubelet;
 use kubelet::inside::ownership;
 use objects::volume::{self, Claim, PROVISIONED_BY, Volume};
 use objects::volume_expansion::Growth;
 use objects::{Key, Kind, Name, Object, Pod, pod_claims};
 use protocol::event::Effects;
+use protocol::setup::Setup;
 
 use super::World;
+use super::inside::Outside;
+use super::own_setups::OwnSetups;
+use crate::store::Store;
 
 /// Folders of Kubernetes on a node.
 const NODE_FOLDERS: [&str; 6] = [
@@ -47,7 +52,18 @@ fn find_node(disk: &str) -> Option<(usize, &str)> {
     Some((node.parse().ok()?, rest))
 }
 
-impl World {
+/// Reads the disks behind volumes, and the files of nodes.
+pub(super) struct Disks<'a> {
+    setup: &'a Setup,
+    store: Store<'a>,
+    outside: Option<&'a Outside>,
+}
+
+impl<'a> Disks<'a> {
+    pub fn new(setup: &'a Setup, store: Store<'a>, outside: &'a Option<Box<Outside>>) -> Self {
+        Disks { setup, store, outside: outside.as_deref() }
+    }
+
     /// The volumes of a pod that outlive it: by its name for them, their own name and content.
     pub(super) fn disks_of(&self, pod: &Pod, node: u32) -> BTreeMap<Name, (Name, Arc<Tree>)> {
         let volumes = pod.spec.api.volumes.iter().flatten();
@@ -58,10 +74,10 @@ impl World {
         if let Some(folder) = &volume.host_path {
             return Some(self.node_folder(node, &folder.path, folder.type_.as_deref()));
         }
-        let claim = self.stored(Kind::PersistentVolumeClaim, &pod_claims::of_volume(pod, volume)?)?;
+        let claim = self.store.stored(Kind::PersistentVolumeClaim, &pod_claims::of_volume(pod, volume)?)?;
         let claim: &Claim = claim.as_resource()?;
         let name = claim.api.spec.as_ref()?.volume_name.as_deref()?;
-        let stored = self.object(Kind::PersistentVolume, &Key::new("", name));
+        let stored = self.store.object(Kind::PersistentVolume, &Key::new("", name));
         let stored: Option<&Volume> = stored.as_deref().and_then(Object::as_resource);
         let (disk, mut tree) = stored.map_or_else(|| self.find_provisioned_disk(name), |it| self.find_disk(it, node));
 
@@ -80,10 +96,23 @@ impl World {
         Some((disk, tree))
     }
 
+    /// Whether the kubelet gives a PersistentVolume with this spec to a pod's `fsGroup`. Folders of nodes and shared
+    /// file systems keep their owners. Upstream: pkg/volume/{hostpath,nfs}, csi/csi_mounter.go (supportsFSGroup).
+    pub(super) fn takes_fs_group(&self, spec: &api::PersistentVolumeSpec) -> bool {
+        let Some(csi) = &spec.csi else { return spec.host_path.is_none() && spec.nfs.is_none() };
+        let driver = self.store.object(Kind::CSI_DRIVER, &Key::new("", &csi.driver));
+        let of_driver = driver.as_deref().and_then(|driver| driver.as_custom()?.content.get("spec"));
+        match of_driver.and_then(|spec| spec.get("fsGroupPolicy")?.as_str()) {
+            Some("None") => false,
+            Some("File") => true,
+            _ => spec.access_modes.iter().flatten().any(|mode| mode == "ReadWriteOnce" || mode == "ReadWriteOncePod"),
+        }
+    }
+
     pub(super) fn find_bound_volume(&self, claim: &Key) -> Option<Arc<Object>> {
-        let claim = self.object(Kind::PersistentVolumeClaim, claim)?;
+        let claim = self.store.object(Kind::PersistentVolumeClaim, claim)?;
         let claim: &Claim = claim.as_resource()?;
-        self.object(Kind::PersistentVolume, &Key::new("", claim.api.spec.as_ref()?.volume_name.as_deref()?))
+        self.store.object(Kind::PersistentVolume, &Key::new("", claim.api.spec.as_ref()?.volume_name.as_deref()?))
     }
 
     /// The disk behind a PersistentVolume on a node, and its content.
@@ -110,7 +139,7 @@ impl World {
     }
 
     fn find_content(&self, disk: &str) -> Option<Arc<Tree>> {
-        self.outside.as_ref()?.disks.get(disk).cloned()
+        self.outside?.disks.get(disk).cloned()
     }
 
     /// Whether the run has changed a disk.
@@ -118,44 +147,9 @@ impl World {
         self.find_content(disk).is_some()
     }
 
-    pub(super) fn keep_disk(&mut self, disk: Name, tree: Arc<Tree>) {
-        self.outside.get_or_insert_default().disks.insert(disk, tree);
-    }
-
-    pub(super) fn give_disk_to_group(&mut self, disk: &str, group: u32) {
-        if let Some(tree) = self.outside.as_mut().and_then(|outside| outside.disks.get_mut(disk)) {
-            ownership::give_to_group(Arc::make_mut(tree), group, false);
-        }
-    }
-
-    /// Tells the node that has a disk what its files take now.
-    pub(super) fn report_disk_usage(&mut self, disk: &str, bytes: u64, out: &mut Effects) {
-        let Some((node, rest)) = find_node(disk) else { return };
-        let Some(kubelet) = self.kubelets.get_mut(node) else { return };
-        let folder = if disk.starts_with("host/") { rest } else { disk };
-        kubelet.folder_changed(folder, bytes, self.own_setups.of(kubelet.process(), &self.setup), out);
-    }
-
-    /// A provisioner removes the folder of a volume that is deleted.
-    pub(super) fn remove_deleted_folders(&mut self, node: u32, out: &mut Effects) {
-        let Some(outside) = &self.outside else { return };
-        let prefix = format!("local/{node}/");
-        let mut deleted = Vec::new();
-        for disk in outside.disks.range(Name::from(prefix.as_str())..).map(|(disk, _)| disk) {
-            let Some(volume) = disk.strip_prefix(&prefix) else { break };
-            if self.object(Kind::PersistentVolume, &Key::new("", volume)).is_none() {
-                deleted.push(disk.clone());
-            }
-        }
-        for disk in deleted {
-            self.outside.get_or_insert_default().disks.remove(&disk);
-            self.report_disk_usage(&disk, 0, out);
-        }
-    }
-
     /// The folders of a node that containers or the reader have written to, by their paths.
     pub(super) fn list_node_folders(&self, node: u32) -> Vec<(String, &Tree)> {
-        let Some(outside) = self.outside.as_deref() else { return Vec::new() };
+        let Some(outside) = self.outside else { return Vec::new() };
         let prefix = format!("host/{node}/");
         let own = outside.disks.range(Name::from(prefix.as_str())..);
         let own = own.map_while(|(disk, tree)| Some((format!("/{}", disk.strip_prefix(&prefix)?), &**tree)));
@@ -169,8 +163,8 @@ impl World {
         if path.is_empty() {
             return (disk, self.node_files(node));
         }
-        let outside = self.outside.as_ref();
-        let kept = outside.and_then(|outside| outside.disks.get(&disk).or_else(|| outside.folders.get(path))).cloned();
+        let kept =
+            self.outside.and_then(|outside| outside.disks.get(&disk).or_else(|| outside.folders.get(path))).cloned();
         let is_file = matches!(kind, Some("File" | "FileOrCreate"));
         let new = || Tree::with_root(if is_file { Node::file("", 0o644) } else { Node::directory() });
         // As an overlay it counts as unchanged.
@@ -180,7 +174,7 @@ impl World {
 
     /// The root file system of a node.
     pub(super) fn node_files(&self, node: u32) -> Arc<Tree> {
-        let disks = self.outside.as_ref().map(|outside| &outside.disks);
+        let disks = self.outside.map(|outside| &outside.disks);
         let root = format!("host/{node}/");
         if let Some(tree) = disks.and_then(|disks| disks.get(&*root)) {
             return tree.clone();
@@ -205,4 +199,61 @@ impl World {
         }
         Arc::new(tree)
     }
+}
+
+/// Changes disks, and tells their nodes.
+pub(super) struct DisksMut<'a> {
+    setup: &'a Arc<Setup>,
+    own_setups: &'a mut OwnSetups,
+    store: Store<'a>,
+    kubelets: &'a mut [Kubelet],
+    outside: &'a mut Option<Box<Outside>>,
+}
+
+impl<'a> DisksMut<'a> {
+    #[inline]
+    pub fn of(world: &'a mut World) -> Self {
+        DisksMut {
+            setup: &world.setup,
+            own_setups: &mut world.own_setups,
+            store: Store::of(&world.etcd),
+            kubelets: &mut world.kubelets,
+            outside: &mut world.outside,
+        }
+    }
+
+    pub(super) fn give_disk_to_group(&mut self, disk: &str, group: u32) {
+        if let Some(tree) = self.outside.as_mut().and_then(|outside| outside.disks.get_mut(disk)) {
+            ownership::give_to_group(Arc::make_mut(tree), group, false);
+        }
+    }
+
+    /// Tells the node that has a disk what its files take now.
+    pub(super) fn report_disk_usage(&mut self, disk: &str, bytes: u64, out: &mut Effects) {
+        let Some((node, rest)) = find_node(disk) else { return };
+        let Some(kubelet) = self.kubelets.get_mut(node) else { return };
+        let folder = if disk.starts_with("host/") { rest } else { disk };
+        kubelet.folder_changed(folder, bytes, self.own_setups.of(kubelet.process(), self.setup), out);
+    }
+
+    /// A provisioner removes the folder of a volume that is deleted.
+    pub(super) fn remove_deleted_folders(&mut self, node: u32, out: &mut Effects) {
+        let Some(outside) = self.outside else { return };
+        let prefix = format!("local/{node}/");
+        let mut deleted = Vec::new();
+        for disk in outside.disks.range(Name::from(prefix.as_str())..).map(|(disk, _)| disk) {
+            let Some(volume) = disk.strip_prefix(&prefix) else { break };
+            if self.store.object(Kind::PersistentVolume, &Key::new("", volume)).is_none() {
+                deleted.push(disk.clone());
+            }
+        }
+        for disk in deleted {
+            self.outside.get_or_insert_default().disks.remove(&disk);
+            self.report_disk_usage(&disk, 0, out);
+        }
+    }
+}
+
+pub(super) fn keep_disk(outside: &mut Option<Box<Outside>>, disk: Name, tree: Arc<Tree>) {
+    outside.get_or_insert_default().disks.insert(disk, tree);
 }

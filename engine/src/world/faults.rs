@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 use super::World;
 use super::active_faults::{ActiveFaults, Target};
+use super::assumptions::Checks;
+use super::causes::Recorder;
 use super::machines::AfterIt;
 use super::rest::Part;
 use crate::faults::{Fault, FaultId};
@@ -56,6 +58,10 @@ pub struct Struck {
 }
 
 impl Faults {
+    pub(super) fn in_force(&self) -> impl Iterator<Item = (FaultId, &str, &[Fault])> {
+        self.active.iter().map(|(id, fault)| (id, &*fault.name, &*fault.parts))
+    }
+
     /// Whether a fault prevents a process from running.
     pub(super) fn keep_down(&self, process: Process) -> bool {
         self.active.keep_down(process)
@@ -105,7 +111,7 @@ impl World {
         let cause = self.faults.record_of(id).unwrap_or(self.cause);
         for part in &parts {
             self.because(cause, |world| world.settle(part, true));
-            self.check_running_pulls(part);
+            Checks::of(self).check_running_pulls(part);
         }
         id
     }
@@ -229,7 +235,7 @@ impl World {
 
     /// Active faults with a handle, the oldest first: names and parts.
     pub fn faults_in_force(&self) -> impl Iterator<Item = (FaultId, &str, &[Fault])> {
-        self.faults.active.iter().map(|(id, fault)| (id, &*fault.name, &*fault.parts))
+        self.faults.in_force()
     }
 
     /// The name of an active fault.
@@ -328,7 +334,7 @@ impl World {
                     Fault::Clock { process: other, by } if *other == process => Some(*by),
                     _ => None,
                 });
-                self.check_certificates(process, last.unwrap_or(0));
+                Checks::of(self).check_certificates(process, last.unwrap_or(0));
                 match last {
                     Some(by) => drop(self.faults.clocks.insert(process, by)),
                     None => drop(self.faults.clocks.remove(&process)),
@@ -492,7 +498,8 @@ impl World {
         let held = std::mem::take(&mut self.held);
         for (sender, receiver, mut queued) in held {
             if (sender, receiver) == (from, to) {
-                self.record_delay(&mut queued, self.cause);
+                let obstacle = self.cause;
+                Recorder::of(self).record_delay(&mut queued, obstacle);
                 self.transmit(sender, receiver, Duration::ZERO, queued);
             } else {
                 self.held.push((sender, receiver, queued));

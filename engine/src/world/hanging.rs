@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use super::World;
 use super::active_faults::Target;
+use super::causes::Recorder;
 use apiserver::ApiServerEvent;
 use apiserver::etcd_client::KEEPALIVE;
 use etcd::EtcdEvent;
@@ -68,7 +69,8 @@ impl World {
             _ => {}
         }
         for mut queued in hung.held {
-            self.record_delay(&mut queued, self.cause);
+            let obstacle = self.cause;
+            Recorder::of(self).record_delay(&mut queued, obstacle);
             self.handle(queued);
         }
         if let Some(cause) = hung.terminated {
@@ -116,11 +118,16 @@ impl World {
     }
 
     pub(super) fn some_member_hangs(&self) -> bool {
-        !self.hanging.is_empty() && self.hanging.keys().any(|process| matches!(process, Process::Etcd(_)))
+        some_member_hangs(&self.hanging)
     }
 
     /// The etcd members have to simulate heartbeats again.
     fn disturb_members(&mut self) {
         (0..self.etcd.len() as u8).for_each(|member| self.etcd_event(member, EtcdEvent::Disturbed));
     }
+}
+
+#[inline]
+pub(super) fn some_member_hangs(hanging: &Hanging) -> bool {
+    !hanging.is_empty() && hanging.keys().any(|process| matches!(process, Process::Etcd(_)))
 }

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use container::files::{FileKind, Files, Kind, Tree};
 
-use super::World;
+use super::disks::Disks;
+use super::mounts::Storage;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum PathKind {
@@ -90,7 +91,7 @@ impl NodePaths {
     }
 
     /// Checks a `hostPath` volume, and creates what its type says. The runtime creates a path without a type.
-    pub fn check(&self, path: &str, wanted: &str, world: &mut World) -> Checked {
+    pub fn check(&self, path: &str, wanted: &str, storage: &mut Storage, disks: &Disks<'_>) -> Checked {
         let (kind, noun) = match wanted.trim_end_matches("OrCreate") {
             "File" => (PathKind::File, "a file"),
             "Socket" => (PathKind::Socket, "a socket file"),
@@ -101,7 +102,7 @@ impl NodePaths {
         let may_create = wanted.is_empty() || wanted.ends_with("OrCreate");
         let error = || format!("hostPath type check failed: {path} is not {noun}");
         let cleaned = clean(path);
-        match self.find(&cleaned, world) {
+        match self.find(&cleaned, storage, disks) {
             Some(found) if found == kind || wanted.is_empty() => Checked::Fits,
             Some(PathKind::AnyFile) if kind == PathKind::File => Checked::Fits,
             Some(PathKind::AnyFile) if kind != PathKind::Directory => Checked::AssumedToFit,
@@ -111,34 +112,34 @@ impl NodePaths {
             None if !may_create => Checked::Missing(error()),
             None => {
                 let parent = cleaned.rsplit_once('/').map_or("", |(parent, _)| parent);
-                if kind == PathKind::File && self.find(parent, world).is_none() {
+                if kind == PathKind::File && self.find(parent, storage, disks).is_none() {
                     return Checked::Missing(format!("open {path}: no such file or directory"));
                 }
-                world.storage.created_paths.entry(self.node).or_default().insert(cleaned, kind);
+                storage.created_paths.entry(self.node).or_default().insert(cleaned, kind);
                 Checked::Fits
             }
         }
     }
 
     /// `None` if nothing is there.
-    fn find(&self, path: &str, world: &World) -> Option<PathKind> {
-        let mut created = world.storage.created_paths.get(&self.node).into_iter().flatten();
+    fn find(&self, path: &str, storage: &Storage, disks: &Disks<'_>) -> Option<PathKind> {
+        let mut created = storage.created_paths.get(&self.node).into_iter().flatten();
         let in_unlisted = || {
             let find = |folder| deduce(path, folder, PathKind::Directory);
             let is_inside = UNLISTED.split(' ').any(|folder| strip_folder(path, folder).is_some());
             UNLISTED.split(' ').find_map(find).or(is_inside.then_some(PathKind::Unknown))
         };
         (KNOWN.iter().find_map(|(known, kind)| deduce(path, known, *kind)))
-            .or_else(|| self.find_written(path, world))
+            .or_else(|| self.find_written(path, disks))
             .or_else(|| created.find_map(|(known, kind)| deduce(path, known, *kind)))
             .or_else(in_unlisted)
-            .or_else(|| find_in_tree(self.root.get_or_init(|| world.node_files(self.node)), path))
-            .or_else(|| find_on_machine(world.storage.machine.as_deref()?, path))
+            .or_else(|| find_in_tree(self.root.get_or_init(|| disks.node_files(self.node)), path))
+            .or_else(|| find_on_machine(storage.machine.as_deref()?, path))
     }
 
     /// What containers and the reader have left in folders of the node.
-    fn find_written(&self, path: &str, world: &World) -> Option<PathKind> {
-        for (folder, tree) in world.list_node_folders(self.node) {
+    fn find_written(&self, path: &str, disks: &Disks<'_>) -> Option<PathKind> {
+        for (folder, tree) in disks.list_node_folders(self.node) {
             let found = strip_folder(path, &clean(&folder)).and_then(|rest| find_in_tree(tree, rest));
             if found.is_some() {
                 return found;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::World;
+use super::disks::{Disks, DisksMut, keep_disk};
 use container::files::{Files, Tree};
 use container::{HttpRequest, Reader, Reply, Request};
 use k8s_openapi::api::core::v1 as api;
@@ -226,8 +227,8 @@ impl World {
                 }
             }
             InsideEvent::Keep(disk, tree) => {
-                self.report_disk_usage(&disk, tree.used(), out);
-                self.keep_disk(disk, tree);
+                DisksMut::of(self).report_disk_usage(&disk, tree.used(), out);
+                keep_disk(&mut self.outside, disk, tree);
             }
         }
     }
@@ -264,7 +265,7 @@ impl World {
         let services = self.objects(Kind::Service).into_iter().filter(has).collect();
         let named: Vec<(Kind, Key)> =
             named_objects(&pod.spec.api).into_iter().map(|(kind, name)| (kind, Key::new(namespace, &name))).collect();
-        let objects = named.iter().filter_map(|(kind, key)| self.stored(*kind, key)).collect();
+        let objects = named.iter().filter_map(|(kind, key)| self.store().stored(*kind, key)).collect();
         let is_used = |old: &Arc<Object>| match old.kind() {
             Kind::Service => has(old),
             kind => named.contains(&(kind, old.key())),
@@ -276,7 +277,8 @@ impl World {
             .filter(|(_, old)| is_used(old))
             .map(|(at, old)| (at, old.clone()))
             .collect();
-        Materials { services, objects, disks: self.disks_of(pod, place.node), tokens: self.tokens_of(pod), replaced }
+        let disks = Disks::new(&self.setup, self.store(), &self.outside).disks_of(pod, place.node);
+        Materials { services, objects, disks, tokens: self.tokens_of(pod), replaced }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Clients outside the cluster, such as kubectl: their requests to the API server, and the mailbox for its replies.
 
+use super::assumptions::Checks;
 use super::{World, api_clients};
 use apiserver::ApiServerEvent;
 use kernel::out::RecordId;
@@ -22,7 +23,7 @@ pub struct Mail {
 impl World {
     /// Sends a request of a client outside the cluster.
     pub fn send(&mut self, request: Request, cause: RecordId, delay: Duration) {
-        self.check_request(&request);
+        Checks::of(self).check_request(&request);
         let from = self.hosted.open(&request);
         let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
         let (to, event) = self.route(Endpoint::Outside, Endpoint::ApiServer(0), event);

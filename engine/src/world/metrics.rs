@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use super::World;
+use super::assumptions::Checks;
+use crate::store::Store;
 use addons::metrics_server::demand::Demand;
 use addons::metrics_server::{MetricsEvent, MetricsServer, RESOLUTION, Target};
 use apiserver::ApiServerEvent;
-use etcd;
 use kernel::{Duration, Endpoint};
 use objects::{ContainerState, Key, Kind, Object};
 use protocol::custom_metrics::{Query, Series};
@@ -113,7 +114,7 @@ impl World {
         if let MetricsEvent::Query { which, nodes: false, .. } = &event
             && let (namespace, Some(labels)) = &**which
         {
-            self.check_measured(namespace, labels);
+            Checks::of(self).check_measured(namespace, labels);
         }
         let Some(mut server) = self.metrics_server.take() else { return };
         server.skip_scrapes(self.now);
@@ -152,7 +153,7 @@ impl World {
         }
         self.metrics_server = Some(server);
         if let Some((namespace, Some(labels))) = unchecked.as_deref() {
-            self.check_measured(namespace, labels);
+            Checks::of(self).check_measured(namespace, labels);
         }
         if is_scrape {
             self.exchange_usage(out.cause());
@@ -176,7 +177,7 @@ impl World {
             _ => None,
         });
         let change = PodChange { node, object: object.clone(), started: started.max(), ready: pod.ready() };
-        let owners = self.owners_among(object, custom_kinds);
+        let owners = owners_among(self.store(), object, custom_kinds);
         if let Some(server) = &mut self.metrics_server {
             server.changed(change, owners, self.now, &self.setup);
         }
@@ -184,31 +185,23 @@ impl World {
 
     /// The object itself, its controller, the controller's controller, and a custom resource above that.
     pub(super) fn owners(&self, object: &Object) -> Vec<Target> {
-        self.owners_among(object, &self.extensions.kinds)
+        owners_among(self.store(), object, &self.extensions.kinds)
     }
+}
 
-    fn owners_among(&self, object: &Object, custom_kinds: &[Kind]) -> Vec<Target> {
-        let controller = |object: &Object| {
-            let meta = object.meta();
-            let owner = meta.controller()?;
-            let kind = controllers::caches::kind_named(&owner.api_version, &owner.kind, custom_kinds);
-            let key = Key { namespace: meta.namespace.clone(), name: owner.name.clone() };
-            Some((kind.or_else(|| Kind::from_name(&owner.kind))?, key))
-        };
-        let above = |(kind, key): &Target| controller(&*self.stored(*kind, key)?);
+pub(super) fn owners_among(store: Store<'_>, object: &Object, custom_kinds: &[Kind]) -> Vec<Target> {
+    let controller = |object: &Object| {
+        let meta = object.meta();
+        let owner = meta.controller()?;
+        let kind = controllers::caches::kind_named(&owner.api_version, &owner.kind, custom_kinds);
+        let key = Key { namespace: meta.namespace.clone(), name: owner.name.clone() };
+        Some((kind.or_else(|| Kind::from_name(&owner.kind))?, key))
+    };
+    let above = |(kind, key): &Target| controller(&*store.stored(*kind, key)?);
 
-        let first = controller(object);
-        let second = first.as_ref().and_then(above);
-        let third = second.as_ref().filter(|_| !custom_kinds.is_empty()).and_then(above);
-        let third = third.filter(|(kind, _)| kind.definition().is_some());
-        [Some((object.kind(), object.key())), first, second, third].into_iter().flatten().collect()
-    }
-
-    /// An object as stored in etcd.
-    pub(super) fn stored(&self, kind: Kind, key: &Key) -> Option<Arc<Object>> {
-        let path = format!("{}{}/{}", kind.key_prefix(), key.namespace, key.name);
-        let range = etcd::RangeRequest::new(etcd::KeyRange::Key(path.into()));
-        let reply = self.store().latest()?.store().range(&range).ok()?;
-        reply.kvs.first()?.value.object().cloned()
-    }
+    let first = controller(object);
+    let second = first.as_ref().and_then(above);
+    let third = second.as_ref().filter(|_| !custom_kinds.is_empty()).and_then(above);
+    let third = third.filter(|(kind, _)| kind.definition().is_some());
+    [Some((object.kind(), object.key())), first, second, third].into_iter().flatten().collect()
 }

@@ -8,6 +8,8 @@ use std::sync::Arc;
 use container::files::Files;
 use k8s_openapi::api::core::v1 as api;
 use kernel::Duration;
+use kernel::out::RecordId;
+use kubelet::Kubelet;
 use kubelet::inside::ownership;
 use objects::volume::{PROVISIONED_BY, Volume};
 use objects::{Key, Kind, Name, Object, Pod, Uid, pod_claims};
@@ -17,10 +19,16 @@ use protocol::image_registry::Login;
 use protocol::inside::{InsideEvent, VolumeEvent};
 use protocol::kubelet::storage::{Growth, MountError, MountOutcome, OwnerChange};
 use protocol::kubelet::{KubeletEvent, Override, ProgramOverride};
+use protocol::setup::Setup;
 
 use super::World;
+use super::assumptions::Assumptions;
+use super::disks::{Disks, DisksMut, keep_disk};
+use super::faults::Faults;
 use super::host_paths::{Checked, NodePaths, PathKind};
+use super::inside::Outside;
 use crate::faults::{Fault, FaultId};
+use crate::store::Store;
 use crate::volume_faults::{VolumeEffect, VolumeFault, VolumeSet};
 
 /// The time in which a kubelet changes the group and the mode of one file. A report on a disk with 262,000 files
@@ -132,9 +140,62 @@ impl World {
 
     pub(super) fn handle_volume_event(&mut self, event: VolumeEvent, out: &mut Effects) {
         match event {
-            VolumeEvent::Mount { node, pod } => self.mount_volumes(node, pod, out),
-            VolumeEvent::GiveToGroup { disk, group } => self.give_disk_to_group(&disk, group),
+            VolumeEvent::Mount { node, pod } => Mounts::of(self).mount_volumes(node, pod, out),
+            VolumeEvent::GiveToGroup { disk, group } => DisksMut::of(self).give_disk_to_group(&disk, group),
         }
+    }
+
+    /// Tells the pods on all nodes about a fault of volumes that has begun or ended.
+    pub(super) fn settle_volume_fault(&mut self, fault: &VolumeFault, begins: bool) {
+        Arc::make_mut(&mut self.setup).has_volume_faults = true;
+        for node in 0..self.kubelets.len() as u32 {
+            for object in self.kubelets[node as usize].list_active_pods() {
+                let Some(pod) = object.as_pod() else { continue };
+                let sources = Mounts::of(self).list_sources(pod);
+                if fault.effect != VolumeEffect::Unreachable {
+                    let what = Override::Grows(Mounts::of(self).list_growths(pod, &sources));
+                    self.override_program(node, ProgramOverride { pod: pod.meta.uid, container: None, what });
+                } else if begins
+                    && self.kubelets[node as usize].pod_runs_since(pod.meta.uid).is_some()
+                    && Mounts::of(self).find_unreachable(pod, &sources).is_some()
+                {
+                    let report = AssumptionKind::VolumeServer.about(object_name(Kind::Pod, &pod.meta.key()));
+                    self.report_assumption(report.subject(&fault.name));
+                }
+            }
+        }
+    }
+}
+
+/// Mounts the volumes of pods.
+struct Mounts<'a> {
+    cause: RecordId,
+    setup: &'a Setup,
+    store: Store<'a>,
+    faults: &'a Faults,
+    kubelets: &'a [Kubelet],
+    storage: &'a mut Storage,
+    outside: &'a mut Option<Box<Outside>>,
+    assumptions: &'a mut Assumptions,
+}
+
+impl<'w> Mounts<'w> {
+    #[inline]
+    pub fn of(world: &'w mut World) -> Self {
+        Mounts {
+            cause: world.cause,
+            setup: &world.setup,
+            store: Store::of(&world.etcd),
+            faults: &world.faults,
+            kubelets: &world.kubelets,
+            storage: &mut world.storage,
+            outside: &mut world.outside,
+            assumptions: &mut world.assumptions,
+        }
+    }
+
+    fn disks(&self) -> Disks<'_> {
+        Disks::new(self.setup, self.store, self.outside)
     }
 
     fn mount_volumes(&mut self, node: u32, uid: Uid, out: &mut Effects) {
@@ -165,7 +226,7 @@ impl World {
         for volume in pod.spec.api.volumes.iter().flatten() {
             if kubelet::is_mounted(&volume.name, &pod.spec.api) {
                 let claim = pod_claims::of_volume(pod, volume);
-                let persistent = claim.as_ref().and_then(|claim| self.find_bound_volume(claim));
+                let persistent = claim.as_ref().and_then(|claim| self.disks().find_bound_volume(claim));
                 sources.push(Source { volume, claim, persistent });
             }
         }
@@ -190,7 +251,8 @@ impl World {
                 (None, None) => continue,
             };
 
-            let kind = match paths.check(path, wanted, self) {
+            let disks = Disks::new(self.setup, self.store, self.outside);
+            let kind = match paths.check(path, wanted, self.storage, &disks) {
                 Checked::Fits => continue,
                 // The author of a local volume has prepared its disk, which may also be a block device.
                 _ if local.is_some() && is_real => continue,
@@ -206,7 +268,7 @@ impl World {
                 }
             };
             if !is_saved {
-                self.report_assumption(kind.about(object_name(Kind::Pod, &pod.meta.key())).subject(path));
+                self.assumptions.report(kind.about(object_name(Kind::Pod, &pod.meta.key())).subject(path), self.store);
             }
         }
         first_error
@@ -215,12 +277,12 @@ impl World {
     /// The active faults of a volume, the oldest first.
     fn list_volume_faults(&self, pod: &Pod, source: &Source<'_>) -> Vec<(VolumeEffect, FaultId)> {
         let mut found = Vec::new();
-        for (id, _, parts) in self.faults_in_force() {
+        for (id, _, parts) in self.faults.in_force() {
             for part in parts {
                 let Fault::Volume(fault) = part else { continue };
                 let applies = match &fault.volumes {
                     VolumeSet::Claim(claim) => source.claim.as_ref() == Some(claim),
-                    VolumeSet::OfPods(pods, name) => **name == source.volume.name && pods.has(&pod.meta, self.store()),
+                    VolumeSet::OfPods(pods, name) => **name == source.volume.name && pods.has(&pod.meta, self.store),
                     VolumeSet::Server(server) => source.is_served_by(server),
                 };
                 if applies {
@@ -257,40 +319,6 @@ impl World {
         growths.into()
     }
 
-    /// Tells the pods on all nodes about a fault of volumes that has begun or ended.
-    pub(super) fn settle_volume_fault(&mut self, fault: &VolumeFault, begins: bool) {
-        Arc::make_mut(&mut self.setup).has_volume_faults = true;
-        for node in 0..self.kubelets.len() as u32 {
-            for object in self.kubelets[node as usize].list_active_pods() {
-                let Some(pod) = object.as_pod() else { continue };
-                let sources = self.list_sources(pod);
-                if fault.effect != VolumeEffect::Unreachable {
-                    let what = Override::Grows(self.list_growths(pod, &sources));
-                    self.override_program(node, ProgramOverride { pod: pod.meta.uid, container: None, what });
-                } else if begins
-                    && self.kubelets[node as usize].pod_runs_since(pod.meta.uid).is_some()
-                    && self.find_unreachable(pod, &sources).is_some()
-                {
-                    let report = AssumptionKind::VolumeServer.about(object_name(Kind::Pod, &pod.meta.key()));
-                    self.report_assumption(report.subject(&fault.name));
-                }
-            }
-        }
-    }
-
-    /// Whether the kubelet gives a PersistentVolume with this spec to a pod's `fsGroup`. Folders of nodes and shared
-    /// file systems keep their owners. Upstream: pkg/volume/{hostpath,nfs}, csi/csi_mounter.go (supportsFSGroup).
-    pub(super) fn takes_fs_group(&self, spec: &api::PersistentVolumeSpec) -> bool {
-        let Some(csi) = &spec.csi else { return spec.host_path.is_none() && spec.nfs.is_none() };
-        let driver = self.object(Kind::CSI_DRIVER, &Key::new("", &csi.driver));
-        let of_driver = driver.as_deref().and_then(|driver| driver.as_custom()?.content.get("spec"));
-        match of_driver.and_then(|spec| spec.get("fsGroupPolicy")?.as_str()) {
-            Some("None") => false,
-            Some("File") => true,
-            _ => spec.access_modes.iter().flatten().any(|mode| mode == "ReadWriteOnce" || mode == "ReadWriteOncePod"),
-        }
-    }
-
     /// `None` if no file has to be changed, or if that takes no time.
     fn begin_owner_change(
         &mut self,
@@ -302,15 +330,15 @@ impl World {
         let group = ownership::fs_group(&pod.spec.api)?;
         let volume = source.as_persistent()?;
         let is_read_only = source.volume.persistent_volume_claim.as_ref().is_some_and(|it| it.read_only == Some(true));
-        if is_read_only || !self.takes_fs_group(source.spec()?) {
+        if is_read_only || !self.disks().takes_fs_group(source.spec()?) {
             return None;
         }
-        let (disk, tree) = self.find_disk(volume, node);
+        let (disk, tree) = self.disks().find_disk(volume, node);
         // The volume of a saved cluster got its group before the run.
         let stated = self.storage.stated_files.get(source.claim.as_ref()?).copied();
         let is_saved = || self.setup.objects.iter().any(|object| object.meta().uid == volume.meta.uid);
         let is_untouched =
-            self.setup.describes_real_nodes() && !self.has_disk(&disk) && (stated.is_none() || is_saved());
+            self.setup.describes_real_nodes() && !self.disks().has_disk(&disk) && (stated.is_none() || is_saved());
         if ownership::may_skip(&pod.spec.api) && (is_untouched || ownership::has_group(&tree, group)) {
             return None;
         }
@@ -318,7 +346,7 @@ impl World {
         let (stated, time_per_file) = stated.unwrap_or((0, TIME_PER_FILE));
         let files = stated + tree.count_entries();
         let takes = time_per_file.times(files);
-        self.keep_disk(disk.clone(), tree);
+        keep_disk(self.outside, disk.clone(), tree);
         out.after(takes, Event::Inside(Box::new(InsideEvent::Volume(VolumeEvent::GiveToGroup { disk, group }))));
 
         let (plugin, rest) = if source.spec()?.local.is_some() { ("local-volume", "") } else { ("csi", "/mount") };

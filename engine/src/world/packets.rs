@@ -4,6 +4,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use super::assumptions::Checks;
 use super::{ApiRequest, World};
 use crate::packet_path::{Action, Clients, Cluster, Health, Notice, Out, PacketPath};
 use container::{Address, Request};
@@ -178,7 +179,7 @@ impl World {
                 }
 
                 Action::Report(report) => self.report_assumption(report),
-                Action::Reached { node, pod } => self.check_reached(node, pod),
+                Action::Reached { node, pod } => Checks::of(self).check_reached(node, pod),
             }
         }
         self.packets.out = out;

@@ -2,6 +2,7 @@
 
 use super::World;
 use super::active_faults::Target;
+use super::causes::Recorder;
 use addons::proxy::ProxyEvent;
 use apiserver::{ApiServer, ApiServerEvent};
 use controllers::custom::{CustomController, CustomEvent};
@@ -150,7 +151,7 @@ impl World {
     /// Ends a process: closes its connections and schedules its restart. Returns the trace record.
     pub(super) fn end(&mut self, process: Process, how: Ending, cause: RecordId) -> RecordId {
         self.disturb_process(process);
-        let ended = self.record_ending(process, how, cause);
+        let ended = Recorder::of(self).record_ending(process, how, cause);
         self.because(ended, |world| world.clean_up_after(process, how, ended));
         ended
     }

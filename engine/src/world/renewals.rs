@@ -7,6 +7,7 @@
 //! [`Setup::every_renewal`] makes this the rule.
 
 use super::World;
+use super::causes::Recorder;
 use super::etcd_link::EtcdEffects;
 use apiserver::{ApiServerEvent, key_in_etcd, renewal};
 use objects::{Key, Kind, Object};
@@ -255,7 +256,7 @@ impl World {
     /// Writes a record of an API server about a Lease.
     fn record_of_lease(&mut self, server: u8, key: &Key, cause: RecordId, what: What) -> RecordId {
         if self.causes.are_wanted {
-            self.remember_lease_reply(key, &what);
+            Recorder::of(self).remember_lease_reply(key, &what);
         }
         self.trace.record_about(self.now, cause, Agent::ApiServer(server), (Kind::Lease, key), what)
     }

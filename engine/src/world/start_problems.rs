@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::World;
+use super::component_logs::ComponentLogs;
 use kubelet::program_override::Override;
 use protocol::process::Process;
 
@@ -45,7 +46,7 @@ impl World {
     pub(super) fn meet_start_problem(&mut self, process: Process) -> bool {
         self.component_probes.problems.remove(&process);
         let Some(StartProblem { effect, log }) = self.start_problems.get(&process).cloned() else { return true };
-        self.log_lines(process, &log);
+        ComponentLogs::of(self).log_lines(process, &log);
         self.component_probes.problems.insert(process, effect);
         if let StartEffect::Exits(code) = effect {
             self.override_component(process, Override::Exits(code));

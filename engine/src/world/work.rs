@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::World;
+use super::assumptions::Checks;
 use addons::traffic::{Call, Costs, FlowSpec, TrafficEvent};
 use kernel::Endpoint;
 use kernel::out::RecordId;
@@ -95,7 +96,7 @@ impl World {
             if let Some(server) = &mut self.metrics_server {
                 server.set_serving(load.uid, (load.used, load.guessed), self.now, &self.setup);
             }
-            self.check_load(&load);
+            Checks::of(self).check_load(&load);
             if let Some(backlog) = load.backlog {
                 let flow = self.traffic.as_ref().and_then(|traffic| traffic.flows().get(load.flow as usize));
                 let served = flow.and_then(|flow| self.served_port(&flow.spec));

@@ -8,8 +8,8 @@ mod files;
 mod left_out;
 mod levels;
 mod machine;
+mod methods;
 mod modules;
-mod session;
 mod sources;
 
 use std::fs;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::World;
+use super::Checks;
 use addons::metrics_server::limit;
 use kernel::Duration;
 use kubelet::memory::MEMORY;
@@ -25,11 +25,11 @@ pub(in crate::world) struct TokenOwner {
     uid: Option<Uid>,
 }
 
-impl World {
+impl Checks<'_> {
     /// `None` if it is not known: a static pod has no account, and a saved cluster may lack it.
     pub(in crate::world) fn find_token_owner(&self, pod: &Pod) -> Option<TokenOwner> {
         let account = Key::new(&pod.meta.namespace, pod.spec.api.service_account_name.as_deref()?);
-        let found = self.object(Kind::ServiceAccount, &account);
+        let found = self.store.object(Kind::ServiceAccount, &account);
         if self.setup.describes_real_nodes() {
             return Some(TokenOwner { account, uid: Some(found?.meta().uid) });
         }
@@ -44,7 +44,7 @@ impl World {
 
     /// A client has got an answer.
     pub(in crate::world) fn check_token(&mut self, spec: &ApiClientsSpec, owner: &TokenOwner) {
-        let present = self.object(Kind::ServiceAccount, &owner.account).map(|account| account.meta().uid);
+        let present = self.store.object(Kind::ServiceAccount, &owner.account).map(|account| account.meta().uid);
         if present.is_none() || present != owner.uid {
             let report = AssumptionKind::ClientToken.about(object_name(spec.workload.0, &spec.workload.1));
             self.report_assumption(report.detail(format!("`{}`", owner.account.name)));
@@ -75,8 +75,7 @@ impl World {
                 node.map(|node| FieldSelector::exactly("spec.nodeName", &self.setup.nodes[node as usize].name));
             let options = ListOptions { fields, ..spec.options.clone() };
             let read = (spec.kind, &spec.namespace);
-            let above =
-                self.apiservers.iter().find_map(|it| it.find_memory_above(maximum, read, &options, &self.setup));
+            let above = self.apiservers.iter().find_map(|it| it.find_memory_above(maximum, read, &options, self.setup));
             if let Some(bytes) = above {
                 let detail =
                     format!("about {}Mi, above their {source} of {}Mi", bytes.div_ceil(1 << 20), maximum >> 20);

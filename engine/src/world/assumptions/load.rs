@@ -1,9 +1,13 @@
 //! Assumptions of traffic and metrics: the CPU time and the memory of requests are not known.
 
+use std::sync::Arc;
+
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::Container;
 
+use super::Checks;
 use crate::World;
+use crate::world::metrics::owners_among;
 use addons::metrics_server::limit;
 use addons::traffic::{AssumedFrom, Flow, FlowSpec, PodLoad};
 use kernel::Duration;
@@ -47,11 +51,17 @@ impl World {
         let Some(address) = addresses.first().copied() else { return };
         let node = self.view().node_of_pod(address);
         if let Some(pod) = self.kubelets.get(node as usize).and_then(|kubelet| kubelet.pod_with_address(address, 0)) {
-            self.check_reached(node, pod);
+            Checks::of(self).check_reached(node, pod);
             if let Some(pod) = self.view().pod_on(node, pod) {
-                self.check_limit(&pod, spec, addresses.len());
+                Checks::of(self).check_limit(&pod, spec, addresses.len());
             }
         }
+    }
+}
+
+impl Checks<'_> {
+    fn pod_on(&self, node: u32, pod: Uid) -> Option<Arc<Object>> {
+        self.kubelets.get(node as usize)?.pod(pod)
     }
 
     /// A stream of requests is shared by so many pods like this one.
@@ -70,11 +80,12 @@ impl World {
     }
 
     fn has_cpu_demand(&self, pod: &Object) -> bool {
-        self.metrics_server.as_ref().is_some_and(|server| server.cpu_demand(pod.meta().uid, self.now).is_some())
+        self.metrics_server.is_some_and(|server| server.cpu_demand(pod.meta().uid, self.now).is_some())
     }
 
     fn workload_name(&self, pod: &Object) -> String {
-        let workload = self.owners(pod).into_iter().rfind(|(kind, _)| kind.definition().is_none());
+        let workload =
+            owners_among(self.store, pod, self.custom_kinds).into_iter().rfind(|(kind, _)| kind.definition().is_none());
         workload.map(|(kind, key)| object_name(kind, &key)).unwrap_or_default()
     }
 
@@ -83,7 +94,7 @@ impl World {
         if load.slowed.is_none() && load.waiting_unsized == 0 {
             return;
         }
-        let Some(pod) = self.view().pod_on(load.node, load.uid) else { return };
+        let Some(pod) = self.pod_on(load.node, load.uid) else { return };
         if let Some(assumption) = load.slowed {
             let assumption = match assumption {
                 AssumedFrom::Demand => "it is assumed to be their part of the `demand`",
@@ -101,15 +112,14 @@ impl World {
 
     /// A request whose CPU time is not known has reached a pod.
     pub(in crate::world) fn check_reached(&mut self, node: u32, pod: Uid) {
-        let Some(pod) = &self.view().pod_on(node, pod) else { return };
-        if self.metrics_server.as_ref().is_none_or(|server| server.has_demand(pod.meta().uid)) {
+        let Some(pod) = &self.pod_on(node, pod) else { return };
+        if self.metrics_server.is_none_or(|server| server.has_demand(pod.meta().uid)) {
             return;
         }
-        for object in self.store().objects_in(Kind::HorizontalPodAutoscaler, &pod.meta().namespace) {
+        for object in self.store.objects_in(Kind::HorizontalPodAutoscaler, &pod.meta().namespace) {
             let Some(scaler) = object.as_resource::<HorizontalPodAutoscaler>() else { continue };
             let target = &scaler.api.spec.scale_target_ref;
-            if self
-                .owners(pod)
+            if owners_among(self.store, pod, self.custom_kinds)
                 .iter()
                 .any(|(kind, key)| kind.name() == Kind::respell(&target.kind) && *key.name == *target.name)
             {
@@ -146,7 +156,7 @@ impl World {
         is_read: impl Fn(&Pod) -> bool,
     ) {
         let is_reported = self.assumptions.subjects.contains_key(&AssumptionKind::Usage);
-        let Some(server) = self.metrics_server.as_ref().filter(|_| !is_reported) else { return };
+        let Some(server) = self.metrics_server.filter(|_| !is_reported) else { return };
         let assumed = |pod: &Pod| match () {
             () if server.is_assumed(pod.meta.uid) => Some("CPU for at most a tenth of the `service_time` of `traffic`"),
             () if server.has_memory(pod) => (!is_memory_enough).then_some("no CPU"),

@@ -7,11 +7,18 @@ mod load;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::World;
+use super::certificates::Certificates;
 use crate::faults::Fault;
+use crate::store::Store;
+use addons::metrics_server::MetricsServer;
+use apiserver::ApiServer;
+use kernel::Instant;
+use kubelet::Kubelet;
 use objects::{Key, Kind, Node};
 use protocol::assumption::{AssumptionKind, AssumptionReport, object_name};
-use protocol::image_registry::Trouble;
+use protocol::image_registry::{Registries, Trouble};
 use protocol::process::Process;
+use protocol::setup::Setup;
 
 /// Maximum number of subjects of an assumption that are kept.
 const MAX_SUBJECTS: usize = 1_000;
@@ -31,28 +38,33 @@ impl Assumptions {
     pub(super) fn has_new(&self) -> bool {
         !self.new.is_empty()
     }
-}
 
-impl World {
-    /// Notes an assumption, unless it is known for its subject, or concerns a program that comes with the cluster.
-    pub fn report_assumption(&mut self, mut report: AssumptionReport) {
+    /// See [`World::report_assumption`].
+    pub(super) fn report(&mut self, mut report: AssumptionReport, store: Store<'_>) {
         // A program cannot see its node's labels, so check here whether the node has another architecture than x86.
         if report.shortcut == AssumptionKind::Architecture {
-            let node = self.object(Kind::Node, &Key::new("", &report.subject));
+            let node = store.object(Kind::Node, &Key::new("", &report.subject));
             match node.as_ref().and_then(|node| node.as_node()).map(Node::architecture) {
                 None | Some(Node::X86) => return,
                 Some(other) => report.detail = other.to_owned(),
             }
         }
         if report.shortcut == AssumptionKind::MissingProgram && !report.image.is_empty() {
-            self.assumptions.missing = (self.assumptions.missing.0 + 1, report.subject.clone());
+            self.missing = (self.missing.0 + 1, report.subject.clone());
         }
-        let subjects = self.assumptions.subjects.entry(report.shortcut).or_default();
+        let subjects = self.subjects.entry(report.shortcut).or_default();
         let is_new = subjects.len() < MAX_SUBJECTS && !subjects.contains(&report.subject);
         if is_new && !crate::bootstrap::is_own_image(&report.image) {
             subjects.insert(report.subject.clone());
-            self.assumptions.new.push(report);
+            self.new.push(report);
         }
+    }
+}
+
+impl World {
+    /// Notes an assumption, unless it is known for its subject, or concerns a program that comes with the cluster.
+    pub fn report_assumption(&mut self, report: AssumptionReport) {
+        self.assumptions.report(report, Store::of(&self.etcd));
     }
 
     /// Takes the assumptions that are new since the last call.
@@ -91,6 +103,42 @@ impl World {
     pub fn forget_shortcuts(&mut self) {
         self.forget_assumptions();
     }
+}
+
+/// Checks whether the run relies on an assumption, and reports it.
+pub(super) struct Checks<'a> {
+    now: Instant,
+    setup: &'a Setup,
+    store: Store<'a>,
+    apiservers: &'a [ApiServer],
+    kubelets: &'a [Kubelet],
+    metrics_server: Option<&'a MetricsServer>,
+    custom_kinds: &'a [Kind],
+    registries: &'a Registries,
+    certificates: &'a Certificates,
+    assumptions: &'a mut Assumptions,
+}
+
+impl<'a> Checks<'a> {
+    #[inline]
+    pub fn of(world: &'a mut World) -> Self {
+        Checks {
+            now: world.now,
+            setup: &world.setup,
+            store: Store::of(&world.etcd),
+            apiservers: &world.apiservers,
+            kubelets: &world.kubelets,
+            metrics_server: world.metrics_server.as_deref(),
+            custom_kinds: &world.extensions.kinds,
+            registries: &world.registries,
+            certificates: &world.certificates,
+            assumptions: &mut world.assumptions,
+        }
+    }
+
+    fn report_assumption(&mut self, report: AssumptionReport) {
+        self.assumptions.report(report, self.store);
+    }
 
     /// A fault begins. The end of a pull is decided at its start, so one that runs is spared.
     pub(super) fn check_running_pulls(&mut self, fault: &Fault) {
@@ -104,7 +152,7 @@ impl World {
     /// The clock of a process is ahead by so much. [ns]
     pub(super) fn check_certificates(&mut self, process: Process, ahead: i64) {
         if let Some(detail) = self.certificates.unsimulated_error(process, self.now.moved(ahead)) {
-            self.report_assumption(AssumptionKind::Certificates.about(process.name(&self.setup)).detail(detail));
+            self.report_assumption(AssumptionKind::Certificates.about(process.name(self.setup)).detail(detail));
         }
     }
 }

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::keep_record;
+use super::{Recorder, keep_record};
 use crate::faults::Fault;
 use crate::world::World;
 use crate::world::active_faults::Target;
@@ -146,7 +146,7 @@ impl World {
             }
             event.cause = write.unwrap_or(queued.cause);
             if let (Some(_), Some(obstacle)) = (write, obstacle) {
-                self.record_late_event(watcher, event, obstacle);
+                Recorder::of(self).record_late_event(watcher, event, obstacle);
                 if is_handover && let Some(object) = &event.object {
                     self.causes.handover.remember_missed(object, event.cause);
                 }
@@ -156,7 +156,9 @@ impl World {
             }
         }
     }
+}
 
+impl Recorder<'_> {
     /// A message goes on that has waited for a cut link, or for a process that hung.
     pub(in crate::world) fn record_delay(&mut self, queued: &mut Queued, obstacle: RecordId) {
         if !self.causes.are_wanted || keep_record(obstacle).is_none() {

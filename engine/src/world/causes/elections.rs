@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::obstacles::pick_oldest;
-use super::{Explanation, keep_record};
-use crate::world::World;
+use super::{Explainer, Explanation, Recorder, keep_record};
 use etcd::{AlarmKind, EtcdNote};
 use kernel::Endpoint;
 use kernel::out::RecordId;
 use protocol::process::Process;
+use protocol::setup::Setup;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Elections {
@@ -37,15 +37,17 @@ enum Belief {
     },
 }
 
-impl World {
-    fn belief_of(&self, member: u8) -> Belief {
-        let first = Belief::Led { leader: self.setup.formation.first_leader, since: RecordId::default() };
-        self.causes.elections.members.get(&member).copied().unwrap_or(first)
+impl Elections {
+    fn belief_of(&self, member: u8, setup: &Setup) -> Belief {
+        let first = Belief::Led { leader: setup.formation.first_leader, since: RecordId::default() };
+        self.members.get(&member).copied().unwrap_or(first)
     }
+}
 
+impl Explainer<'_> {
     /// Why a member has no leader; `None` if it has one.
     pub(super) fn find_lack_of_leader(&self, member: u8) -> Option<RecordId> {
-        match self.belief_of(member) {
+        match self.causes.elections.belief_of(member, self.setup) {
             Belief::Led { .. } => None,
             // The later of the two counts: had the quorum not been lost since, there would be a new leader by now.
             Belief::Leaderless { since } => self.find_loss_of_quorum(member).max(Some(since)),
@@ -57,7 +59,7 @@ impl World {
         let Elections { campaign, victory, .. } = self.causes.elections;
         let of_term = |known: Option<(u64, RecordId)>, term| Some(known.filter(|known| known.0 == term)?.1);
 
-        let found = match (step, self.belief_of(member)) {
+        let found = match (step, self.causes.elections.belief_of(member, self.setup)) {
             (EtcdNote::Leader { member: leader, term }, _) if leader != member => {
                 Explanation::caused_by(of_term(victory, term))
             }
@@ -105,7 +107,9 @@ impl World {
         let tolerated = voters.len().saturating_sub(1) / 2;
         obstacles.get(tolerated).copied()
     }
+}
 
+impl Recorder<'_> {
     pub(super) fn remember_election(&mut self, id: RecordId, member: u8, step: EtcdNote) {
         let elections = &mut self.causes.elections;
         let belief = match step {
@@ -113,7 +117,7 @@ impl World {
             EtcdNote::LeaderLost { .. } => Belief::Leaderless { since: id },
             EtcdNote::Campaigned { term } => {
                 elections.campaign = Some((term, id));
-                if !matches!(self.belief_of(member), Belief::Led { .. }) {
+                if !matches!(elections.belief_of(member, self.setup), Belief::Led { .. }) {
                     return;
                 }
                 Belief::Leaderless { since: id }

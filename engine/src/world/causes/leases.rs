@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Explanation;
+use super::{Explainer, Explanation, Recorder};
 use crate::world::World;
 use crate::world::active_faults::Target;
 use controllers::ControllerManagerEvent;
@@ -45,11 +45,13 @@ impl World {
             Event::Custom(number, CustomEvent::Elect) => Process::Custom(number),
             _ => return,
         };
-        if let Some(obstacle) = self.find_obstacle_to_writes(process) {
+        if let Some(obstacle) = Explainer::of(self).find_obstacle_to_writes(process) {
             self.causes.leases.failures.entry(process).or_default().obstacle = Some(obstacle);
         }
     }
+}
 
+impl Recorder<'_> {
     /// Takes note of the next record, which is about a Lease.
     pub(in crate::world) fn remember_lease_reply(&mut self, lease: &Key, what: &What) {
         let What::Reply { to, verb, code, .. } = *what else { return };
@@ -66,7 +68,9 @@ impl World {
             }
         }
     }
+}
 
+impl Explainer<'_> {
     /// Explains a wait that has ended because a Lease was not renewed. `key` is that of the Lease or the node.
     pub(super) fn explain_silence(&self, awaited: Awaited, by: Agent, key: &Key) -> Explanation {
         match (awaited, find_process(by)) {

@@ -7,9 +7,8 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use super::obstacles::{find_obstacle_on_paths, pick_oldest};
-use super::{Explanation, keep_only};
+use super::{Causes, Explainer, Explanation, keep_only};
 use crate::pod_faults::{Peers, PodEffect, PodFault, PodSet};
-use crate::world::World;
 use crate::world::active_faults::Target;
 use addons::proxy::route::{self, Door, Place, Route};
 use addons::proxy::{ProxyEvent, Tables};
@@ -34,10 +33,10 @@ pub(super) struct ProxyHistory {
     synced_for: Option<Arc<Object>>,
 }
 
-impl World {
+impl Causes {
     pub(super) fn watch_proxy(&mut self, event: &Event) {
         let Event::Proxy(node, event) = event else { return };
-        let history = self.causes.proxies.entry(*node).or_default();
+        let history = self.proxies.entry(*node).or_default();
         match event {
             ProxyEvent::Delivery(Delivery::Watch { events, .. }) => {
                 history.changed = events.last().and_then(|event| event.object.clone());
@@ -54,12 +53,14 @@ impl World {
             (What::Reply { to: Agent::KubeProxy(node), verb: Verb::Watch, code: 200, .. }, _) => (*node, None),
             _ => return,
         };
-        self.causes.proxies.entry(node).or_default().back_off = back_off;
+        self.proxies.entry(node).or_default().back_off = back_off;
     }
+}
 
+impl Explainer<'_> {
     /// `named` is the cause that the traffic generator has found.
     pub(super) fn explain_loss(&self, flow: u32, named: RecordId) -> Explanation {
-        let flow = self.traffic.as_ref().and_then(|traffic| traffic.flows().get(flow as usize));
+        let flow = self.traffic.and_then(|traffic| traffic.flows().get(flow as usize));
         let Some((flow, lost)) = flow.and_then(|flow| Some((flow, flow.first_lost()?))) else {
             return Explanation::default();
         };
@@ -112,7 +113,7 @@ impl World {
     /// The endpoints that the rules of a node would have if they were up to date; `None` if they would have none.
     fn list_stored_endpoints(&self, service: &Key, door: Door<'_>, node: u32) -> Option<Arc<[Ipv4Addr]>> {
         let mut tables = Tables { services: Store::default(), slices: Store::default(), version: (0, 0) };
-        tables.services.insert(self.object(Kind::Service, service)?);
+        tables.services.insert(self.store().object(Kind::Service, service)?);
         for slice in self.list_slices(service) {
             tables.slices.insert(slice);
         }
@@ -155,7 +156,7 @@ impl World {
 
     /// Several NetworkPolicies deny a packet only together.
     fn find_only_policy(&self) -> Option<RecordId> {
-        match &self.objects(Kind::NetworkPolicy)[..] {
+        match &self.store().objects(Kind::NetworkPolicy)[..] {
             [policy] => self.causes.deliveries.find_write(policy.meta().resource_version),
             _ => None,
         }
@@ -188,7 +189,7 @@ impl World {
     }
 
     fn can_lose(&self, fault: &PodFault, lost: &LostRequest) -> bool {
-        let pod = lost.pod.as_ref().and_then(|(_, key)| self.object(Kind::Pod, key));
+        let pod = lost.pod.as_ref().and_then(|(_, key)| self.store().object(Kind::Pod, key));
         let has_server = |pods: &PodSet| pod.as_ref().is_some_and(|pod| pods.has(pod.meta(), self.store()));
         match (&fault.effect, lost.cause) {
             (PodEffect::Errors { status, .. }, Some(LossCause::ServerError(got))) => {

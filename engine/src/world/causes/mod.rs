@@ -18,21 +18,29 @@ use std::collections::BTreeMap;
 
 use super::World;
 use super::active_faults::Target;
-use apiserver::ApiServerEvent;
-use controllers::ControllerManagerEvent;
+use super::balancer::Balancer;
+use super::faults::Faults;
+use super::packets::Packets;
+use crate::packet_path::Health;
+use crate::store::Store;
+use addons::traffic::Traffic;
+use apiserver::{ApiServer, ApiServerEvent};
 use controllers::custom::CustomEvent;
-use etcd::EtcdNote;
+use controllers::{ControllerManager, ControllerManagerEvent};
 use etcd::event::{EtcdEvent, ProcessEvent};
+use etcd::{EtcdNote, Member};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use kernel::out::RecordId;
-use kubelet::KubeletEvent;
+use kernel::{Endpoint, Instant};
+use kubelet::{Kubelet, KubeletEvent};
 use objects::{Key, Kind};
 use protocol::client::Agent;
-use protocol::event::{Event, Queued};
+use protocol::event::{EtcdValue, Event, Queued};
 use protocol::metrics::MetricsEvent;
 use protocol::process::{Ending, Process};
+use protocol::setup::Setup;
 use protocol::trace::note::{PodStep, TrafficStep};
-use protocol::trace::{Note, Origin, What};
+use protocol::trace::{Note, Origin, Trace, What};
 
 /// The records that may explain later ones.
 #[derive(Clone, Debug, Default)]
@@ -136,12 +144,12 @@ impl World {
             queued.event,
             Event::ControllerManager(_, ControllerManagerEvent::Requeue { which: Agent::NodeController, .. })
         );
-        if let Some(cause) = self.find_cause_of_timer(&queued.event) {
+        if let Some(cause) = Explainer::of(self).find_cause_of_timer(&queued.event) {
             queued.cause = cause;
         }
         self.watch_renewal(&queued.event);
         self.explain_delivery(&mut queued);
-        self.watch_proxy(&queued.event);
+        self.causes.watch_proxy(&queued.event);
 
         self.because(queued.cause, |world| match queued.event {
             Event::Etcd(member, EtcdEvent::Process { event: ProcessEvent::Applied(_), .. }) => {
@@ -149,6 +157,60 @@ impl World {
             }
             _ => world.handle_event(queued),
         });
+    }
+
+    /// Writes the record of a component, with what the world knows about its cause.
+    #[inline(never)]
+    pub(super) fn record_explained(&mut self, named: RecordId, note: Note) {
+        let explanation = Explainer::of(self).explain(named, &note);
+        Recorder::of(self).remember(&note);
+
+        self.trace.record(self.now, explanation.cause.unwrap_or(named), note);
+        if let Some(behind) = explanation.behind.and_then(keep_record) {
+            self.trace.put_last_behind(behind);
+        }
+    }
+}
+
+/// Finds the causes of records in the present state of the cluster.
+struct Explainer<'a> {
+    cause: RecordId,
+    setup: &'a Setup,
+    causes: &'a Causes,
+    faults: &'a Faults,
+    health: &'a dyn Health,
+    etcd: &'a [Member<EtcdValue>],
+    apiservers: &'a [ApiServer],
+    controller_managers: &'a [ControllerManager],
+    balancer: &'a Balancer,
+    packets: &'a Packets,
+    traffic: Option<&'a Traffic>,
+}
+
+impl<'a> Explainer<'a> {
+    #[inline]
+    pub fn of(world: &'a World) -> Self {
+        Explainer {
+            cause: world.cause,
+            setup: &world.setup,
+            causes: &world.causes,
+            faults: &world.faults,
+            health: world,
+            etcd: &world.etcd,
+            apiservers: &world.apiservers,
+            controller_managers: &world.controller_managers,
+            balancer: &world.balancer,
+            packets: &world.packets,
+            traffic: world.traffic.as_deref(),
+        }
+    }
+
+    fn store(&self) -> Store<'a> {
+        Store::of(self.etcd)
+    }
+
+    fn server_of(&self, client: Endpoint) -> Option<u8> {
+        self.balancer.server_of(client, self.apiservers.len())
     }
 
     /// The cause of a timer that has nothing to do with the event in which the timer was set.
@@ -177,18 +239,6 @@ impl World {
             _ => return None,
         };
         Some(origin.as_cause())
-    }
-
-    /// Writes the record of a component, with what the world knows about its cause.
-    #[inline(never)]
-    pub(super) fn record_explained(&mut self, named: RecordId, note: Note) {
-        let explanation = self.explain(named, &note);
-        self.remember(&note);
-
-        self.trace.record(self.now, explanation.cause.unwrap_or(named), note);
-        if let Some(behind) = explanation.behind.and_then(keep_record) {
-            self.trace.put_last_behind(behind);
-        }
     }
 
     fn explain(&self, named: RecordId, note: &Note) -> Explanation {
@@ -222,42 +272,6 @@ impl World {
         }
     }
 
-    /// Keeps the id of the next record if later records may need it.
-    fn remember(&mut self, note: &Note) {
-        let id = self.trace.next_id();
-        self.causes.deliveries.remember(id, note);
-        self.causes.handover.remember(id, note);
-        self.causes.spec_changes.remember(id, note);
-        self.remember_proxy(id, note);
-        match (&note.what, note.by, &note.object) {
-            // `stop_etcd` ends a member without a record of its process.
-            (What::Etcd(EtcdNote::Stopped), Agent::Etcd(member), _) => {
-                self.causes.ends.insert(Process::Etcd(member), id);
-            }
-            (What::Etcd(step), Agent::Etcd(member), _) => self.remember_election(id, member, *step),
-            (What::Reply { .. }, _, Some((Kind::Lease, key))) => self.remember_lease_reply(key, &note.what),
-            (What::Pod { step: PodStep::PullStarted | PodStep::PullFailed, .. }, _, Some((_, pod))) => {
-                self.causes.pulls.remove(pod);
-            }
-            (What::Leading, by, _) => drop(self.causes.leases.leaderships.insert(by, id)),
-            (What::Reconciled { .. }, by, _) => self.causes.freed_worker = Some((by, id)),
-            _ => {}
-        }
-    }
-
-    pub(super) fn record_ending(&mut self, process: Process, how: Ending, cause: RecordId) -> RecordId {
-        let fault = match (process, how) {
-            (Process::Etcd(member), Ending::DiskFull) => self.faults.find_record(&Target::FullDisk(member)),
-            _ => None,
-        };
-        let ended =
-            self.trace.record(self.now, fault.unwrap_or(cause), Note::new(process.agent(), What::Ended { how }));
-        if self.causes.are_wanted {
-            self.causes.ends.insert(process, ended);
-        }
-        ended
-    }
-
     /// What a key in a work queue has waited for since the record `queued`.
     fn find_turn(&self, by: Agent, queued: RecordId) -> Option<RecordId> {
         if let Some(leading) = self.causes.leases.leaderships.get(&by).filter(|leading| queued < **leading) {
@@ -276,12 +290,74 @@ impl World {
 
     /// What has set the demand on the target of a HorizontalPodAutoscaler.
     fn find_cause_of_demand(&self, autoscaler: &Key) -> Option<RecordId> {
-        let object = self.object(Kind::HorizontalPodAutoscaler, autoscaler)?;
+        let object = self.store().object(Kind::HorizontalPodAutoscaler, autoscaler)?;
         let target = &object.as_resource::<HorizontalPodAutoscaler>()?.api.spec.scale_target_ref;
         self.causes
             .demands
             .get(&(Kind::respell(&target.kind).to_owned(), Key::new(&autoscaler.namespace, &target.name)))
             .copied()
+    }
+}
+
+/// Writes the records that only the world can write, and remembers those that may explain later ones.
+pub(super) struct Recorder<'a> {
+    now: Instant,
+    setup: &'a Setup,
+    causes: &'a mut Causes,
+    trace: &'a mut Trace,
+    faults: &'a Faults,
+    etcd: &'a [Member<EtcdValue>],
+    kubelets: &'a [Kubelet],
+}
+
+impl<'a> Recorder<'a> {
+    #[inline]
+    pub fn of(world: &'a mut World) -> Self {
+        Recorder {
+            now: world.now,
+            setup: &world.setup,
+            causes: &mut world.causes,
+            trace: &mut world.trace,
+            faults: &world.faults,
+            etcd: &world.etcd,
+            kubelets: &world.kubelets,
+        }
+    }
+
+    /// Keeps the id of the next record if later records may need it.
+    fn remember(&mut self, note: &Note) {
+        let id = self.trace.next_id();
+        self.causes.deliveries.remember(id, note);
+        self.causes.handover.remember(id, note);
+        self.causes.spec_changes.remember(id, note);
+        self.causes.remember_proxy(id, note);
+        match (&note.what, note.by, &note.object) {
+            // `stop_etcd` ends a member without a record of its process.
+            (What::Etcd(EtcdNote::Stopped), Agent::Etcd(member), _) => {
+                self.causes.ends.insert(Process::Etcd(member), id);
+            }
+            (What::Etcd(step), Agent::Etcd(member), _) => self.remember_election(id, member, *step),
+            (What::Reply { .. }, _, Some((Kind::Lease, key))) => self.remember_lease_reply(key, &note.what),
+            (What::Pod { step: PodStep::PullStarted | PodStep::PullFailed, .. }, _, Some((_, pod))) => {
+                self.causes.pulls.remove(pod);
+            }
+            (What::Leading, by, _) => drop(self.causes.leases.leaderships.insert(by, id)),
+            (What::Reconciled { .. }, by, _) => self.causes.freed_worker = Some((by, id)),
+            _ => {}
+        }
+    }
+
+    pub fn record_ending(&mut self, process: Process, how: Ending, cause: RecordId) -> RecordId {
+        let fault = match (process, how) {
+            (Process::Etcd(member), Ending::DiskFull) => self.faults.find_record(&Target::FullDisk(member)),
+            _ => None,
+        };
+        let ended =
+            self.trace.record(self.now, fault.unwrap_or(cause), Note::new(process.agent(), What::Ended { how }));
+        if self.causes.are_wanted {
+            self.causes.ends.insert(process, ended);
+        }
+        ended
     }
 }
 

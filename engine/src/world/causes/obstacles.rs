@@ -3,18 +3,17 @@
 //! An obstacle stops all messages. Of several obstacles on one path the oldest counts, because the later ones have
 //! changed nothing. Of several paths the one that was blocked last counts.
 
-use super::keep_only;
-use crate::world::World;
+use super::{Explainer, keep_only};
 use crate::world::active_faults::Target;
 use etcd::AlarmKind;
 use kernel::Endpoint;
 use kernel::out::RecordId;
 use protocol::process::Process;
 
-impl World {
+impl Explainer<'_> {
     /// Why a process does nothing: its end, or the fault that makes it hang.
     pub(super) fn find_halt(&self, process: Process) -> Option<RecordId> {
-        if self.is_running(process) {
+        if self.health.is_running(process) {
             return self.faults.find_record(&Target::Hangs(process));
         }
         // The fault that has ended the process may be over, while a later fault keeps the process down.
