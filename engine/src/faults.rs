@@ -5,9 +5,7 @@
 //! its cuts and losses; of settings with a single value (speed of a disk or CPU, offset of a clock) the latest fault
 //! counts; a process that is down starts when no fault keeps it down any longer.
 //!
-//! To add a fault: a variant here, its effect in `World::settle` (`world/faults.rs`), which is called when a fault
-//! begins or ends and considers all active ones, and a function in the script's table that calls
-//! `Session::begin_fault`. `during`, `chaos`, the trace's bands and the resilience report support it without changes.
+//! docs/internals/processes.md lists the files that a new fault needs.
 
 use std::collections::BTreeMap;
 

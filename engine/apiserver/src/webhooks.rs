@@ -106,7 +106,7 @@ impl ApiServer {
         flight.review.as_ref().is_none_or(|review| review.stage != ReviewStage::Done).then_some(flight)
     }
 
-    /// Starts the first stage that has webhooks. An object that is not `valid` only goes to those that may mend it.
+    /// Starts the first stage that has webhooks. An object that is not `valid` only goes to those that may fix it.
     fn begin_stage(
         &mut self,
         id: u64,

@@ -36,7 +36,7 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
-    /// Passes on the result of a check that upstream makes after mutating admission, which may still mend the object.
+    /// Passes on the result of a check that upstream makes after mutating admission, which may still fix the object.
     #[inline]
     pub(crate) fn mendable(&mut self, check: Result<(), Status>, object: impl FnOnce() -> Value) -> Result<(), Status> {
         check.inspect_err(|_| self.refused = Some(object()))

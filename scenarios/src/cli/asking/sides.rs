@@ -199,7 +199,7 @@ fn revision(files: &UserFiles, named: &Named<'_>, manifests: &Path) -> Result<Op
     }
 }
 
-/// The change may mend a broken file. All its exceptions count as new then.
+/// The change may fix a broken file. All its exceptions count as new then.
 fn base_project(old: &UserFiles, folder: &Path) -> ProjectFile {
     let folder = nearest_folder(old, folder);
     ProjectFile::find(old, &folder).unwrap_or_else(|_| ProjectFile::with_cluster(old, &folder, Default::default()))

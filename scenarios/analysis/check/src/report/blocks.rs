@@ -72,7 +72,7 @@ pub(super) struct Item {
 /// Lines with one reason.
 #[derive(Clone)]
 pub(super) struct Group {
-    /// The reason, and the command or setting that mends it.
+    /// The reason, and the command or setting that fixes it.
     pub title: String,
     pub lines: Vec<String>,
     /// Whether the title is enough for a screen.

@@ -1,4 +1,4 @@
-//! What was not judged and what is assumed, grouped by reason. Each group names the command or setting that mends it.
+//! What was not judged and what is assumed, grouped by reason. Each group names the command or setting that fixes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 

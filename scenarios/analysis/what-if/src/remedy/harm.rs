@@ -39,7 +39,7 @@ pub enum Aim {
 }
 
 impl Aim {
-    /// `None` for a finding that only an edit of the manifest can mend.
+    /// `None` for a finding that only an edit of the manifest can fix.
     pub fn of(finding: &Finding) -> Option<Aim> {
         match finding.effect {
             Effect::Unreachable { .. } | Effect::NoTarget { .. } | Effect::ReleaseStuck { .. } => None,

@@ -39,7 +39,7 @@ pub struct Commands<'a> {
 /// The files that the commands run in, which decide what a failure means.
 #[derive(Clone, Copy)]
 enum Revision<'a> {
-    /// The change may add the command's files, or mend them.
+    /// The change may add the command's files, or fix them.
     Base,
     /// With the lines that have printed objects for the base, if there is one.
     Current(&'a [String]),

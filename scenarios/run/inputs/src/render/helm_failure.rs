@@ -15,7 +15,7 @@ use super::charts::{CHART, Chart, document};
 use super::rendered::or;
 use super::tree::{Tree, has_extension, join, with_slashes};
 
-/// helm's words for errors that no further value can mend.
+/// helm's words for errors that no further value can fix.
 const OF_FILES: [&str; 5] = ["parse error", "cannot load", "validation: chart", "no template \"", "dditional propert"];
 /// How helm begins to quote an expression that reads a value.
 const OF_VALUES: [&str; 2] = ["at <.Values.", "at <$.Values."];

@@ -1,6 +1,6 @@
 //! Reads the settings of a saved cluster: the flags in the pods of its components, and kubeadm's ConfigMaps.
 //!
-//! Nothing here is an error, since users cannot mend a dump. What is not simulated becomes an assumption, which names
+//! Nothing here is an error, since users cannot fix a dump. What is not simulated becomes an assumption, which names
 //! the setting and never its value.
 
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Pages that break and mend the machines of a cluster.
+//! Pages that break and fix the machines of a cluster.
 
 use super::tests::{outcomes, page};
 use super::tool_tests::printed;

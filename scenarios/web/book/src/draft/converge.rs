@@ -1,4 +1,4 @@
-//! Extends a draft until nothing more can be mended.
+//! Extends a draft until nothing more can be fixed.
 //!
 //! The lessons are taken in their order. Each proposal is tried in a run, and stays only if the lessons that it affects
 //! have fewer problems with it. So a wrong proposal costs time, but does not get into the draft.

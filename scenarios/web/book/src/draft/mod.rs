@@ -3,7 +3,7 @@
 //! A table that changes only when a command runs, or that describes an image from evidence, is written out. A table
 //! that would hide a failure, or needs a value that only the author knows, is a comment.
 //!
-//! * `proposals` – the rules that may mend a lesson; `images` – descriptions of the course's own images.
+//! * `proposals` – the rules that may fix a lesson; `images` – descriptions of the course's own images.
 //! * `converge` – tries the proposals one by one, and keeps those that help; `decisions` – what is left.
 
 mod converge;

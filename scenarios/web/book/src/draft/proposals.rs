@@ -1,4 +1,4 @@
-//! The rules that may mend a lesson without hiding a failure.
+//! The rules that may fix a lesson without hiding a failure.
 
 use artifacts::lesson::{Command, Lesson};
 use script::page::causes::{Prerequisite, Remedy};

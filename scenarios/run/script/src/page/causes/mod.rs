@@ -37,7 +37,7 @@ pub struct Cause {
     pub remedy: Option<Remedy>,
 }
 
-/// Who can mend it.
+/// Who can fix it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Owner {
     /// It fails for a reader, too.

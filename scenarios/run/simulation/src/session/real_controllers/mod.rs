@@ -403,7 +403,7 @@ impl<'a> Supervisor<'a> {
                         controller.take_lines(&text, &mut state.lines);
                     }
                 }
-                // A program that has never reached the cluster is a wrong command, which no restart mends.
+                // A program that has never reached the cluster is a wrong command, which no restart fixes.
                 Action::Exit(code) if !controller.has_worked => return Err(Setback::Exited(code)),
                 Action::Exit(code) => {
                     self.end_life(controller);
