@@ -16,6 +16,7 @@ reference() {
 # These are compiled into the program, so they come first.
 messages=(cargo test --quiet --package wavetank-etcd-api --test messages)
 "${messages[@]}" || WAVETANK_UPDATE=1 "${messages[@]}" --features generator
+WAVETANK_UPDATE=1 cargo test --quiet --test container-data json_copies
 WAVETANK_UPDATE=1 cargo test --quiet --package wavetank-script --lib examples_run -- --include-ignored
 WAVETANK_UPDATE=1 cargo test --quiet --package wavetank --test all built_in_types
 

@@ -66,13 +66,17 @@ fn cargo_test_tests_every_package_once() {
     let unit = include_str!("../../unit/Cargo.toml");
 
     let mut found = Vec::new();
-    for folder in manifests().iter().map(File::folder).filter(|folder| *folder != FUZZ) {
+    for manifest in manifests().iter().filter(|manifest| manifest.folder() != FUZZ) {
+        let folder = manifest.folder();
         let is_default = default_members.contains(&format!("\"{folder}\""));
         let is_in_unit = unit.contains(&format!("\"../../{folder}/src/lib.rs\""));
-        if is_default == is_in_unit {
-            found.push(format!("{folder}: name it either in default-members or in {UNIT}"));
+        if !is_default && !is_in_unit {
+            found.push(format!("{folder}: name it in default-members or in {UNIT}"));
         }
-        if is_in_unit && sources().iter().any(|source| source.name.starts_with(&format!("{folder}/tests/"))) {
+        if is_default && is_in_unit && !manifest.text.contains("\ntest = false\n") {
+            found.push(format!("{folder}: {UNIT} runs its unit tests, so its library needs `test = false`"));
+        }
+        if !is_default && sources().iter().any(|source| source.name.starts_with(&format!("{folder}/tests/"))) {
             found.push(format!("{folder}/tests: cargo test would not run these; move them into src"));
         }
     }

@@ -3,10 +3,11 @@
 //! A table of YAML files says it, one entry an image. Users extend it with entries of the same form, see [`Image`]. An
 //! entry names its source, the Dockerfile of the image, in a comment.
 
-/// The content of a file of the folder `table`, which the build script has written as JSON.
+/// The content of a file of the folder `table`. Every run reads these, and YAML takes many times as long as JSON, so
+/// `tests/update.sh` writes a copy of each into the folder `json`.
 macro_rules! table {
     ($name:literal) => {
-        serde_json::from_str(include_str!(concat!(env!("OUT_DIR"), "/", $name, ".json")))
+        serde_json::from_str(include_str!(concat!("json/", $name, ".json")))
             .expect(concat!($name, ".yaml has the form of its table; a text that looks like a number needs quotes"))
     };
 }

@@ -1,4 +1,7 @@
-//! Entries of users, and versions.
+//! Entries of users, versions, and the copies of the tables.
+
+use std::fs;
+use std::path::Path;
 
 use super::*;
 
@@ -26,5 +29,26 @@ fn versions_come_from_tags() {
     for (image, version) in versions {
         let found = Images::default().find(image).expect("an entry");
         assert_eq!(found.environment().get("NGINX_VERSION"), Some(version), "{image}");
+    }
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the tables are what is tested")]
+fn the_json_copies_of_the_tables_are_current() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../engine/container-data/src/images");
+    for entry in fs::read_dir(folder.join("table")).unwrap() {
+        let table = entry.unwrap().path();
+        if table.extension() != Some("yaml".as_ref()) {
+            continue;
+        }
+        let rows = crate::read_yaml(&fs::read_to_string(&table).unwrap());
+        let text = rows.unwrap_or_else(|error| panic!("{}: {error}", table.display())).to_string();
+
+        let copy = folder.join("json").join(table.file_name().unwrap()).with_extension("json");
+        if fs::read_to_string(&copy).ok().as_ref() != Some(&text) {
+            let may_update = std::env::var_os("WAVETANK_UPDATE").is_some();
+            assert!(may_update, "{} is out of date; run tests/update.sh", copy.display());
+            fs::write(copy, text).unwrap();
+        }
     }
 }

@@ -145,8 +145,9 @@ mod tests {
 
     #[test]
     fn scripts_are_valid_where_node_can_check_them() {
-        let folders =
-            ["/assets/player", "/assets/player/live"].map(|folder| env!("CARGO_MANIFEST_DIR").to_owned() + folder);
+        // tests/unit compiles this test.
+        let player = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/assets/player");
+        let folders = [player.join("live"), player];
         for file in
             folders.iter().flat_map(|folder| std::fs::read_dir(folder).unwrap()).map(|file| file.unwrap().path())
         {

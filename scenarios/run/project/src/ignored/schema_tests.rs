@@ -469,7 +469,9 @@ fn sample(fields: &Fields, path: &str) -> Value {
 }
 
 fn engine() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../engine")
+    // The package is this one or tests/unit, which are at different depths.
+    let above = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
+    above.map(|folder| folder.join("engine")).find(|engine| engine.is_dir()).expect("the checkout has the engine")
 }
 
 /// A file without its comments and tests.
