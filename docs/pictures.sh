@@ -30,11 +30,11 @@ SCRIPT
 "$program" run -q scripts/what-if/zone-loss.rhai --format svg --out "$out/zone-loss" >/dev/null
 cp "$out/zone-loss/resilience.svg" docs/zone-loss.svg
 
-sed -n '/^...rhai$/,/^\x60\{3\}$/p' docs/guides/devices.md | sed '1d;$d' >"$out/gpu.rhai"
+sed -n '/^...rhai$/,/^\x60\{3\}$/{p;/^\x60\{3\}$/q;}' docs/guides/devices.md | sed '1d;$d' >"$out/gpu.rhai"
 "$program" run -q "$out/gpu.rhai" --format transcript --out "$out/gpu" >/dev/null
 cp "$out/gpu/files/cluster.svg" docs/shared-gpu.svg
 
-sed -n '/^...sh$/,/^...$/p' docs/guides/jobs.md | sed '1d;$d' | (cd "$out" && bash)
+sed -n '/^...sh$/,/^...$/{p;/^...$/q;}' docs/guides/jobs.md | sed '1d;$d' | (cd "$out" && bash)
 sed -n '/^...rhai$/,/^...$/{p;/^...$/q;}' docs/guides/jobs.md | sed '1d;$d' >"$out/replay.rhai"
 "$program" sweep "$out/replay.rhai" --compare --set strategy=LeastAllocated,MostAllocated --until 100h \
   --out "$out/replay" >/dev/null

@@ -161,7 +161,7 @@ impl Scheduler {
         self.refusals = Refusals::default();
     }
 
-    /// Says that nobody reads its trace records. Its requests stay the same.
+    /// Stops building trace records, for a run that has no trace. The requests stay the same.
     #[doc(hidden)]
     pub fn disable_trace(&mut self) {
         self.is_traced = false;

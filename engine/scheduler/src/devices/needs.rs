@@ -1,4 +1,4 @@
-//! What a pod asks of devices, apart from the names of its claims. Pods with equal needs find devices on the same nodes.
+//! What a pod asks of devices, without the names of its claims. Pods with equal needs find devices on the same nodes.
 
 use std::sync::Arc;
 
