@@ -59,6 +59,15 @@ fn has_fault_between(run: &Run, first: &str, last: &str) -> bool {
 }
 
 #[test]
+fn settings_stay_before_the_commands_that_rely_on_them() {
+    let steps = r#"run_for("3s"); private_registry("a", "b", "c"); reconfigure("kubelet", #{}); kubectl("run x");"#;
+    let source = Source::new(&format!("cluster(); always(|| true, \"a rule\"); {steps}"));
+    for number in 0..100 {
+        assert!(source.variant(number, 0).text.ends_with(steps), "variant {number}");
+    }
+}
+
+#[test]
 fn every_fault_is_moved_started_ended_and_left_out() {
     for function in functions::all() {
         let Some(repair) = function.repair() else { continue };

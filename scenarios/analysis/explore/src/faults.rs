@@ -54,7 +54,7 @@ pub(super) fn is_call(tokens: &[Token], at: usize) -> bool {
         && !at.checked_sub(1).is_some_and(|before| tokens[before].is("fn"))
 }
 
-/// Whether a function is a fault, or a lasting change that is moved like a fault.
+/// Whether a function is a fault, or is moved like a fault.
 fn is_fault(name: &Token) -> bool {
     functions::find(&name.text).is_some_and(Function::disturbs)
 }

@@ -176,8 +176,8 @@ pub struct Function {
     pub(crate) arity: RangeInclusive<usize>,
     pub(crate) chapter: Chapter,
     pub(crate) returns: Returns,
-    /// Whether it changes the cluster for good. That is no fault and has no handle, but `explore` moves it too.
-    pub(crate) is_lasting_change: bool,
+    /// Whether `explore` moves the call in time although it is no fault. Settings stay: later commands rely on them.
+    pub(crate) moves_like_fault: bool,
     pub(crate) run: fn(&Call<'_>) -> Fallible<Dynamic>,
 }
 
@@ -195,7 +195,7 @@ impl Function {
             arity: 0..=0,
             chapter,
             returns,
-            is_lasting_change: false,
+            moves_like_fault: false,
             run,
         }
     }
@@ -206,10 +206,10 @@ impl Function {
         if let Returns::Fault(repair) = self.returns { Some(repair) } else { None }
     }
 
-    /// Whether the function is a fault or a lasting change of the cluster.
+    /// Whether the function is a fault, or is moved like a fault.
     #[doc(hidden)]
     pub fn disturbs(&self) -> bool {
-        self.repair().is_some() || self.is_lasting_change
+        self.repair().is_some() || self.moves_like_fault
     }
 
     /// Whether `end` on the result stops a load, traffic or a process.

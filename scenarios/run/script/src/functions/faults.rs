@@ -82,7 +82,6 @@ pub(super) const FUNCTIONS: &[Function] = &[
             run_for(\"30s\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
-        is_lasting_change: true,
         ..Function::new(Chapter::Processes, Returns::Nothing, reconfigure)
     },
     Function {
@@ -122,7 +121,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "add_node(#{ name: \"worker-4\", cpu: \"8\", labels: #{ disk: \"ssd\" } });\nrun_for(\"5s\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
-        is_lasting_change: true,
+        moves_like_fault: true,
         ..Function::new(Chapter::Processes, Returns::Nothing, add_node)
     },
     Function {

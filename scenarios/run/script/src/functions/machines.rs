@@ -96,7 +96,6 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(!get(\"pod/api\").ready, \"the pod has no pull secret\");",
         receiver: Receiver::Cluster,
         arity: 3..=3,
-        is_lasting_change: true,
         ..Function::new(Chapter::Containers, Returns::Nothing, make_private)
     },
     Function {

@@ -64,8 +64,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "resilience",
         signatures: &["resilience()"],
-        summary: "Returns a report on the effects of all faults so far. The report is a map with the lists `faults` \
+        summary: "Returns a report on the effects of the faults so far. The report is a map with the lists `faults` \
             and `workloads`, and covers the time since the first fault. If there was no fault, both lists are empty. \
+            `kill_container` and the faults that [`during`](#during) does not undo are not counted as faults here. \
             Times are in seconds, and unknown values are `()`. A pod is considered available while it is Ready and its \
             machine has power.\n\n\
             Every run with a fault also writes this report to `resilience.txt` and `resilience.json`, and draws it as \
