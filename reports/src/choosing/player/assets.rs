@@ -145,8 +145,9 @@ mod tests {
 
     #[test]
     fn scripts_are_valid_where_node_can_check_them() {
-        // tests/unit compiles this test.
-        let player = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../reports/assets/player");
+        // The package is this one or tests/unit, which are at different depths.
+        let above = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
+        let player = above.map(|folder| folder.join("reports/assets/player")).find(|player| player.is_dir()).unwrap();
         let folders = [player.join("live"), player];
         for file in
             folders.iter().flat_map(|folder| std::fs::read_dir(folder).unwrap()).map(|file| file.unwrap().path())

@@ -181,6 +181,7 @@ pub struct Function {
     pub(crate) run: fn(&Call<'_>) -> Fallible<Dynamic>,
 }
 
+#[doc(hidden)]
 impl Function {
     /// The base of a row, which adds the name, the texts and the arguments. The group follows from the chapter, so a
     /// row states its group only if the function is documented beside those of another group.
@@ -201,19 +202,16 @@ impl Function {
     }
 
     /// How the fault ends that this function starts. `None` if the function is no fault.
-    #[doc(hidden)]
     pub fn repair(&self) -> Option<Repair> {
         if let Returns::Fault(repair) = self.returns { Some(repair) } else { None }
     }
 
     /// Whether the function is a fault, or is moved like a fault.
-    #[doc(hidden)]
     pub fn disturbs(&self) -> bool {
         self.repair().is_some() || self.moves_like_fault
     }
 
     /// Whether `end` on the result stops a load, traffic or a process.
-    #[doc(hidden)]
     pub fn starts_activity(&self) -> bool {
         matches!(self.returns, Returns::Process | Returns::Traffic | Returns::Load | Returns::Clients)
     }
