@@ -20,7 +20,7 @@ impl PodWorker {
             ctx.out.because(cause);
         }
         if last_exit.is_some() {
-            // Every sync refreshes the volumes. That matters most here: a fixed ConfigMap ends a crash loop.
+            // Every sync refreshes the volumes. That matters most here: a corrected ConfigMap ends a crash loop.
             self.sync_volumes(ctx);
         }
         if last_exit.is_some_and(|finished| self.back_off(n, finished, ctx)) {
