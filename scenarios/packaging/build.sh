@@ -40,6 +40,18 @@ esac
 tar=$(command -v gtar || echo tar)
 [[ $("$tar" --version) = *GNU* ]] || fail "the archive needs GNU tar"
 
+# The compiler does not warn if a profile names none of the program's functions, as a profile of another version does.
+check_profile_matches() {
+  local library
+  local newest=
+  for library in "$CARGO_TARGET_DIR/$target"/packaged/deps/libwavetank_engine-*.rlib; do
+    if [ -z "$newest" ] || [ "$library" -nt "$newest" ]; then newest=$library; fi
+  done
+  LC_ALL=C grep -aoE '_(ZN|R)[0-9A-Za-z_]*15wavetank_engine[0-9A-Za-z_]{20,}' "$1" > "$scratch/functions.txt" || true
+  LC_ALL=C grep -qaFf "$scratch/functions.txt" "$newest" ||
+    fail "the profile names no function of this program, so it has optimised nothing; build without WAVETANK_PROFDATA"
+}
+
 compile_program() {
   # The compiler always gets the same path, so that the place of a given profile cannot change the program.
   local profile=$CARGO_TARGET_DIR/wavetank.profdata
@@ -51,6 +63,7 @@ compile_program() {
   cp "$scratch/$name.profdata" "$profile"
   if [[ $target = *-windows-* ]]; then profile=$(cygpath --windows "$profile"); fi
   program=$(scenarios/packaging/program.sh "-Cprofile-use=$profile")
+  check_profile_matches "$scratch/$name.profdata"
 }
 
 # Only a move within one file system is whole or not at all.

@@ -11,11 +11,12 @@ flags=(-Cforce-frame-pointers=yes "$@")
 
 case $target in
   *-linux-gnu)
-    # Zig links against an older glibc than this machine's. It cannot link the program for training, which stays here.
-    if [ "${1:-}" != -Cprofile-generate ]; then
-      use_python_tools
-      build=(zigbuild --target "$target.$GLIBC_VERSION")
-    fi
+    # Zig links against an older glibc than this machine's.
+    use_python_tools
+    build=(zigbuild --target "$target.$GLIBC_VERSION")
+    # Zig cannot link the program for training. Only the linker may differ: `cargo build` would give the functions other
+    # names than `cargo zigbuild`, and the compiler would silently ignore their counts.
+    [ "${1:-}" != -Cprofile-generate ] || flags+=(-Clinker=cc)
     ;;
   *-windows-*)
     program+=.exe
