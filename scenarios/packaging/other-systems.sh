@@ -29,7 +29,13 @@ cross_compile() (
 
 # build_program TARGET FLAG...: conda-forge has no standard library for these targets, so cargo builds it, which only a
 # nightly compiler would allow. The flags are for the last call of rustc.
-build_program() { RUSTC_BOOTSTRAP=1 cross_compile rustc -Zbuild-std --bin wavetank --target "$1" -- "${@:2}"; }
+build_program() {
+  local crate
+  local levels=()
+  # Like the standard library that comes with Rust, this one is optimised, which also shortens the rest of the build.
+  for crate in core alloc std compiler_builtins; do levels+=(--config "profile.dev.package.$crate.opt-level=3"); done
+  RUSTC_BOOTSTRAP=1 cross_compile rustc -Zbuild-std "${levels[@]}" --bin wavetank --target "$1" -- "${@:2}"
+}
 
 # In Wine 8, `signal` takes the request for the current handler (SIG_GET) for a new handler, so Ctrl-C would crash.
 compile_signal_wrapper() {
