@@ -32,7 +32,7 @@ cross_compile() (
 build_program() {
   local crate
   local levels=()
-  # Like the standard library that comes with Rust, this one is optimised, which also shortens the rest of the build.
+  # The standard library is optimised, as it is in the programs that users run.
   for crate in core alloc std compiler_builtins; do levels+=(--config "profile.dev.package.$crate.opt-level=3"); done
   RUSTC_BOOTSTRAP=1 cross_compile rustc -Zbuild-std "${levels[@]}" --bin wavetank --target "$1" -- "${@:2}"
 }
