@@ -65,7 +65,7 @@ impl ApiServer {
             && let Some((_, why)) = status.message.split_once(" cannot be handled as a ")
         {
             // The client's own object could be decoded, so this is the webhook's error.
-            let status = response::internal(why.split_once(": ").map_or(why, |(_, why)| why).to_owned());
+            let status = crate::registry::internal(why.split_once(": ").map_or(why, |(_, why)| why).to_owned());
             self.reply(id, Err(status), out);
             return true;
         }

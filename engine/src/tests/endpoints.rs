@@ -108,6 +108,35 @@ fn a_service_has_its_address_while_it_lives() {
     assert_eq!(cluster.names(Kind::IPAddress), ["10.96.0.1"]);
 }
 
+/// The messages are those of a real API server.
+#[test]
+fn a_node_port_belongs_to_one_service_whatever_its_protocol() {
+    let mut cluster = Cluster::new();
+    service(&mut cluster, json!({"type": "NodePort", "ports": [{"port": 53, "protocol": "UDP", "nodePort": 30001}]}));
+    let mut create = |spec: Value| {
+        let manifest = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "other"}, "spec": spec});
+        let body = protocol::request::Body::Json(std::sync::Arc::new(manifest));
+        let answer = cluster.ask(protocol::request::Verb::Create, Kind::Service, Key::new("default", "other"), body);
+        answer.map_or_else(|status| status.message.to_string(), |_| "created".to_owned())
+    };
+
+    let taken = "Service \"other\" is invalid: spec.ports[0].nodePort: Invalid value: 30001: provided port is already \
+                 allocated";
+    let ports = json!([{"port": 80, "nodePort": 30001}]);
+    assert_eq!(create(json!({"type": "NodePort", "ports": ports})), taken);
+    assert_eq!(create(json!({"type": "LoadBalancer", "allocateLoadBalancerNodePorts": false, "ports": ports})), taken);
+
+    let mut local = json!({"type": "LoadBalancer", "externalTrafficPolicy": "Local", "ports": [{"port": 80}]});
+    local["healthCheckNodePort"] = 30001.into();
+    assert_eq!(
+        create(local.clone()),
+        "Internal error occurred: failed to allocate requested HealthCheck NodePort 30001: provided port is already \
+         allocated"
+    );
+    local["healthCheckNodePort"] = 30002.into();
+    assert_eq!(create(local), "created");
+}
+
 #[test]
 fn endpoints_of_a_service_without_selector_are_mirrored() {
     let mut cluster = Cluster::new();

@@ -103,3 +103,10 @@ pub fn shown(request: &Request, cache: &WatchCache, object: Arc<Object>) -> Answ
 fn put_if_changed(current: &Arc<Object>, next: Object) -> Write {
     if **current == next { Write::Answer(Answer::Object(current.clone())) } else { Write::Put(Box::new(next)) }
 }
+
+/// 500. Upstream: NewInternalError.
+pub(crate) fn internal(why: String) -> Status {
+    let message = format!("Internal error occurred: {why}");
+    let details = serde_json::json!({"causes": [{"message": why}]});
+    Status { code: 500, reason: "InternalError".into(), message: message.into(), details: Some(Arc::new(details)) }
+}

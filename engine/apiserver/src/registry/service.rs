@@ -16,7 +16,7 @@ use k8s_openapi::api::core::v1::{Service, ServiceSpec};
 use k8s_openapi::api::networking::v1::{IPAddress, IPAddressSpec, ParentReference};
 use serde_json::json;
 
-use super::{Context, manifest};
+use super::{Context, internal, manifest};
 use crate::cache::WatchCache;
 use kernel::Rng;
 use manifests::validation::{self, ErrorType, FieldError};
@@ -44,12 +44,7 @@ pub(super) fn allocate(
         families(&name, &mut spec, old)?;
         address(context, &key, &mut spec)?;
     }
-    let wants_ports = match type_.as_str() {
-        "NodePort" => true,
-        "LoadBalancer" => spec.allocate_load_balancer_node_ports.unwrap_or(true),
-        _ => false,
-    };
-    if wants_ports {
+    if matches!(type_.as_str(), "NodePort" | "LoadBalancer") {
         node_ports(context, &key, &mut spec)?;
     }
     if service.api.spec.as_ref() != Some(&spec) {
@@ -205,39 +200,40 @@ fn draw(cache: &WatchCache, network: ServiceNetwork, rng: &mut Rng) -> Option<Ip
     })
 }
 
+/// Kubernetes: initNodePorts and allocHealthCheckNodePort. A number belongs to one Service, whatever its protocol.
 fn node_ports(context: &mut Context<'_>, service: &Key, spec: &mut ServiceSpec) -> Result<(), Status> {
-    let local =
-        spec.type_.as_deref() == Some("LoadBalancer") && spec.external_traffic_policy.as_deref() == Some("Local");
-    let range @ [first, last] = context.setup.flags.api_server.node_ports;
+    let is_balanced = spec.type_.as_deref() == Some("LoadBalancer");
+    let local = is_balanced && spec.external_traffic_policy.as_deref() == Some("Local");
+    let draws_ports = !is_balanced || spec.allocate_load_balancer_node_ports.unwrap_or(true);
+    let range = context.setup.flags.api_server.node_ports;
+    let checked_range = (!context.request.options.dry_run).then_some(range);
     let lacks = |port: Option<i32>| port.is_none_or(|port| port == 0);
-    let mut taken: BTreeSet<(String, i32)> = BTreeSet::new();
+    let mut used = BTreeSet::new();
     for other in context.cache.list(Kind::Service, &"".into(), &ListOptions::default()) {
         if other.key() == *service {
             continue;
         }
         let Some(spec) = other.as_resource::<Service>().and_then(|other| other.api.spec.as_ref()) else { continue };
-        let ports = spec.ports.iter().flatten();
-        let ports = ports.filter_map(|port| Some((port.protocol.clone().unwrap_or_default(), port.node_port?)));
-        taken.extend(ports.chain(spec.health_check_node_port.map(|port| ("TCP".to_owned(), port))));
+        used.extend(spec.ports.iter().flatten().filter_map(|port| port.node_port).chain(spec.health_check_node_port));
     }
+
     for (place, port) in spec.ports.iter().flatten().enumerate() {
         let Some(number) = port.node_port.filter(|number| *number != 0) else { continue };
-        let refused =
-            |detail: &str| invalid(&service.name, &format!("spec.ports[{place}].nodePort"), number.to_string(), detail);
-        if !(first..=last).contains(&number) && !context.request.options.dry_run {
-            let detail = format!("provided port is not in the valid range. The range of valid ports is {first}-{last}");
-            return Err(refused(&detail));
-        }
-        let own = (port.protocol.clone().unwrap_or_default(), number);
-        if taken.iter().any(|(protocol, taken)| *taken == number && *protocol == own.0) {
-            return Err(refused("provided port is already allocated"));
+        if let Some(detail) = refuse_port(number, checked_range, &used) {
+            return Err(invalid(&service.name, &format!("spec.ports[{place}].nodePort"), number.to_string(), &detail));
         }
     }
-    let named = spec.ports.iter().flatten().filter_map(|port| port.node_port);
-    let mut used: BTreeSet<i32> = taken.into_iter().map(|(_, number)| number).chain(named).collect();
+    used.extend(spec.ports.iter().flatten().filter_map(|port| port.node_port));
+    if local && let Some(number @ 1..) = spec.health_check_node_port {
+        if let Some(detail) = refuse_port(number, checked_range, &used) {
+            return Err(internal(format!("failed to allocate requested HealthCheck NodePort {number}: {detail}")));
+        }
+        used.insert(number);
+    }
+
     let mut given: Vec<(i32, String, i32)> = Vec::new();
     let full = || Status::internal("failed to allocate a nodePort: range is full");
-    for port in spec.ports.iter_mut().flatten().filter(|port| lacks(port.node_port)) {
+    for port in spec.ports.iter_mut().flatten().filter(|port| draws_ports && lacks(port.node_port)) {
         // TCP and UDP of one port can share a node port.
         let protocol = port.protocol.clone().unwrap_or_default();
         let shared = given.iter().find(|(number, other, _)| *number == port.port && *other != protocol);
@@ -253,6 +249,16 @@ fn node_ports(context: &mut Context<'_>, service: &Key, spec: &mut ServiceSpec) 
         spec.health_check_node_port = Some(draw_port(range, &used, &mut context.rng).ok_or_else(full)?);
     }
     Ok(())
+}
+
+/// Why the allocator refuses a port, if it does. A dry run has no `range`.
+fn refuse_port(number: i32, range: Option<[i32; 2]>, used: &BTreeSet<i32>) -> Option<String> {
+    if let Some([first, last]) = range
+        && !(first..=last).contains(&number)
+    {
+        return Some(format!("provided port is not in the valid range. The range of valid ports is {first}-{last}"));
+    }
+    used.contains(&number).then(|| "provided port is already allocated".to_owned())
 }
 
 fn draw_port([first, last]: [i32; 2], used: &BTreeSet<i32>, rng: &mut Rng) -> Option<i32> {

@@ -108,7 +108,7 @@ impl ApiServer {
         let call = WebhookCall { webhook: kind.qualified().into(), outcome, took: out.now().since(*since) };
         out.note(Note::new(Agent::ApiServer(self.me), What::Webhook(Box::new(call))));
         let failure = |why: String| match for_review {
-            true => super::response::internal(why),
+            true => crate::registry::internal(why),
             false => Status { code: 500, reason: "".into(), message: why.into(), details: None },
         };
         self.converted(conversion.then, conversion.to, result.map_err(failure), setup, out);

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::client::other_type;
 use super::evaluation::items;
+use crate::registry::internal;
 use crate::webhook_state::{Review, ReviewStage, Round, View, WebhookAnswer};
 use objects::custom::{FailurePolicy, Webhook};
 use objects::patch::{self, FailedStep, PatchType};
@@ -135,13 +136,6 @@ impl Review {
         round.invoked.extend(reinvoke.then_some(place));
         Ok(())
     }
-}
-
-/// 500. Upstream: NewInternalError.
-pub(super) fn internal(why: String) -> Status {
-    let message = format!("Internal error occurred: {why}");
-    let details = json!({"causes": [{"message": why}]});
-    Status { code: 500, reason: "InternalError".into(), message: message.into(), details: Some(Arc::new(details)) }
 }
 
 /// The error for a rejection. Upstream: ToStatusErr.
