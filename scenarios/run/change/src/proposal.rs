@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use import::derive::Prepared;
+use import::derive::{Prepared, TakenAddress};
 use serde_json::{Value, json};
+use simulation::findings::Effect;
+use simulation::findings::change::{Objection, to_subject};
 use simulation::findings::coverage::Unjudged;
 
 use crate::custom::review_custom_resources;
@@ -56,6 +58,7 @@ impl Proposal {
             objections: [self.manifests.rejected, self.deleted.rejected].concat(),
         };
         change.links.append(prepared.links);
+        change.objections.extend(prepared.taken_addresses.iter().map(refuse_address));
         review_custom_resources(&self.manifests.custom, &mut change);
         review_secrets(&base.secrets, &self.manifests.secrets, &mut change);
         (change, [adoptions, self.manifests.left_out, prepared.assumed, self.deleted.left_out].concat())
@@ -82,4 +85,11 @@ impl Proposal {
             ..Change::default()
         }
     }
+}
+
+fn refuse_address(taken: &TakenAddress) -> Objection {
+    let field = "spec.clusterIP".to_owned();
+    let message = format!("{field}: {} is already allocated to {}", taken.address, to_subject(&taken.holder));
+    let effect = Effect::Refused { field: Some(field), message, is_immutable: false };
+    Objection { who: to_subject(&taken.service), effect, reasons: Vec::new() }
 }

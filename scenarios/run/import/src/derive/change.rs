@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use references::{Manifest, ObjectId};
 use serde_json::Value;
 
+use super::addresses::{TakenAddress, list_taken_addresses};
 use super::expansion::{Custom, Expansion, is_deployed_hook, is_skipped};
 use super::links::{ChangedLinks, Revisions};
 use super::manifest::{Id, id, is_custom, is_part_of, listed, qualified, template};
@@ -41,6 +42,7 @@ pub struct Prepared {
     /// does not exist is `null`.
     pub written: Vec<[Value; 2]>,
     pub links: ChangedLinks,
+    pub taken_addresses: Vec<TakenAddress>,
 }
 
 impl Prepared {
@@ -88,6 +90,7 @@ impl Prepared {
             let around = Vec::from_iter(cluster.iter().copied().chain(&installed));
             storage::keep_claims_classless(&mut prepared.base, &around);
             storage::keep_claims_classless(&mut prepared.change, &around);
+            prepared.taken_addresses = list_taken_addresses(&saved.manifests, &prepared.base, &prepared.change);
             detach(&mut prepared.base, &cluster);
             let lines = detach(&mut prepared.change, &cluster);
             prepared.assumed.extend(lines.into_iter().filter(|line| !derived.assumed.contains(line)));

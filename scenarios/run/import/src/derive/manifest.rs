@@ -45,7 +45,7 @@ pub fn template(object: &Value) -> Option<&Value> {
 }
 
 /// The first few names, and the number of the others.
-pub(super) fn listed(names: impl IntoIterator<Item = String>) -> Option<String> {
+pub fn listed(names: impl IntoIterator<Item = String>) -> Option<String> {
     const NAMED: usize = 4;
 
     let names: Vec<String> = names.into_iter().collect();

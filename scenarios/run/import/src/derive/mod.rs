@@ -8,9 +8,11 @@
 //! * `change` – prepares a change to a derived or a saved cluster.
 //! * `saved_pods` – lets the stand-in for an operator take over that operator's saved pods.
 //! * `links` – the references that a change breaks, and what is assumed about the change's objects.
+//! * `addresses` – the fixed cluster IPs that a change takes from other Services.
 //! * `written` – the edited objects that do not reach the cluster as they are written.
 //! * `dropped` – the objects that have no effect in the derived cluster.
 
+mod addresses;
 mod change;
 mod demand;
 mod disks;
@@ -33,13 +35,14 @@ use objects::drivers::Reaches;
 use references::{Manifest, Need};
 use serde_json::{Value, json};
 
+pub use self::addresses::TakenAddress;
 pub use self::change::Prepared;
 pub use self::dropped::{DropCause, Dropped};
 use self::dropped::{list_dropped, list_dropped_callbacks, list_dropped_nodes, name_callbacks};
 use self::expansion::Expansion;
 pub use self::links::{Assumption, ChangedLinks, UnmetNeed};
-pub use self::manifest::template;
-use self::manifest::{id, is_cluster_wide, is_custom, listed, qualified, template_pointer};
+use self::manifest::{id, is_cluster_wide, is_custom, qualified, template_pointer};
+pub use self::manifest::{listed, template};
 pub use self::nodes::Pools;
 pub use self::room::has_room_to_spare;
 pub use self::saved_pods::with_stand_ins;
