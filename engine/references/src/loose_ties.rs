@@ -121,6 +121,15 @@ fn read_labels(selector: Field<'_>) -> Vec<(&str, Vec<&str>)> {
     labels
 }
 
+impl Manifest<'_> {
+    /// The node ports that a Service asks for by number.
+    pub fn list_node_ports(self) -> BTreeSet<i64> {
+        let fields = self.get("spec.ports").items().map(|port| port.get("nodePort"));
+        let numbers = fields.chain([self.get("spec.healthCheckNodePort")]).filter_map(Field::integer);
+        numbers.filter(|number| *number != 0).collect()
+    }
+}
+
 pub(crate) fn list_shared(manifest: Manifest<'_>) -> Vec<Shared<'_>> {
     let mut all = vec![Shared::Quota(manifest.namespace())];
     let is_on_host = manifest.pod_spec().get("hostNetwork").is_true();
@@ -132,7 +141,6 @@ pub(crate) fn list_shared(manifest: Manifest<'_>) -> Vec<Shared<'_>> {
     if manifest.list_claim_templates().iter().any(|claim| claim.get("spec.volumeName").text().is_empty()) {
         all.push(Shared::FreeVolumes);
     }
-    let node_ports = manifest.get("spec.ports").items().filter_map(|port| port.get("nodePort").integer());
-    all.extend(node_ports.map(Shared::NodePort));
+    all.extend(manifest.list_node_ports().into_iter().map(Shared::NodePort));
     all
 }

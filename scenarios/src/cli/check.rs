@@ -207,6 +207,14 @@ impl CheckArgs {
         change.iter().for_each(|sides| places.add_relations(&sides.change.manifests));
         self.patch.iter().for_each(|file| places.add_patches(file));
 
+        let mut notes_of_base = BTreeSet::from_iter(files.before.iter().flat_map(|base| base.notes.iter().cloned()));
+        // On the user's own nodes, other folders take room. That may decide the answer, so the note is no detail.
+        if let Some(note) = files.after.as_ref().and_then(|after| after.note_on_others.as_ref())
+            && !cluster.has_fitted_nodes()
+        {
+            notes_of_base.remove(note);
+        }
+
         let remedies = !self.no_remedies && self.accept.is_none();
         Ok(Options {
             environment: files.name.clone(),
@@ -215,7 +223,7 @@ impl CheckArgs {
             remedies,
             change,
             places,
-            notes_of_base: files.before.iter().flat_map(|base| base.notes.iter().cloned()).collect(),
+            notes_of_base,
         })
     }
 
@@ -306,6 +314,7 @@ fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> CommandResult {
         deleted: &args.deletions().0,
         namespace: args.namespace.as_deref(),
         commands: Commands { lines: &args.render, limit: Duration::from_nanos(args.render_timeout), log: write_stderr },
+        every_workload: args.every_workload,
     })?;
     let mut out = match &args.out {
         Some(named) => named.clone(),

@@ -31,6 +31,7 @@ pub(in crate::cli) struct Named<'a> {
     pub namespace: Option<&'a str>,
     /// If there are any, they print the change. Without a cluster and a base, they print the cluster.
     pub commands: Commands<'a>,
+    pub every_workload: bool,
 }
 
 pub(in crate::cli) struct Inputs {
@@ -142,7 +143,9 @@ impl ClusterOptions {
         let mut inputs = origin.inputs(&options);
         let cluster = (!origin.paths.is_empty()).then(|| origin.render(&options, &[])).transpose()?.map(Arc::new);
         let saved = cluster.as_ref().filter(|cluster| cluster.has_saved_cluster());
-        let options = saved.map_or_else(|| options.clone(), |saved| options.upgrading(saved));
+        let mut options = saved.map_or_else(|| options.clone(), |saved| options.upgrading(saved));
+        options.is_base_the_cluster = cluster.is_none();
+        options.renders_every_chart = named.every_workload;
         let compared = match revision(&files, named, &manifests[0])? {
             None if has_commands => return Err(CommandError::user("with --render, --base must be a git revision")),
             None => render::compare(&files, &manifests, &Base::Paths(named.base), &options)?,

@@ -4,6 +4,7 @@ mod answers;
 mod builds;
 mod fields;
 mod links;
+mod namespaces;
 mod one_verdict;
 mod operators;
 mod placements;

@@ -4,15 +4,18 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use diagnostics::PathText;
+use import::derive::listed;
 
 use super::accounting::{ChangedFile, Side, add_unread, compare_folders, is_silent};
+use super::charts::CHART;
 use super::discovery::{Candidate, Discovery, Reading, Tolerance, into_units};
 use super::edited_files::add_edited_files;
 use super::environments::{self, Compared};
 use super::error::RenderError;
 use super::options::Options;
+use super::other_namespaces::note_unseen_services;
 use super::rendered::Unrendered;
-use super::tree::{Digest, Tree, digest, relative};
+use super::tree::{Digest, Tree, digest, parent, relative};
 use crate::files::{MISSING, Role, UserFiles};
 
 /// With more charts that nothing installs, a repository is a collection of them, and only changed ones are rendered.
@@ -121,12 +124,21 @@ pub fn compare(
     }
 
     let mut usages = sides.each_ref().map(|candidates| Candidate::sum_usage(candidates));
+    let skipped_charts = describe_skipped_charts(after.tree, &unchanged - &usages[1].read);
     usages.iter_mut().for_each(|usage| usage.read.extend(unchanged.iter().cloned()));
     let [mut old_candidates, mut new_candidates] = sides;
     let pruned = after.remove_undelivered(&mut new_candidates, &old_candidates);
     before.remove_unreached(&mut old_candidates, &new_candidates);
 
-    let mut environments = environments::changed(&mut new, into_units(old_candidates), into_units(new_candidates));
+    let [old_units, new_units] = [old_candidates, new_candidates].map(into_units);
+    let mut environments = environments::changed(&mut new, old_units, new_units, options.is_base_the_cluster);
+    for environment in &mut environments {
+        environment.before.notes.extend(skipped_charts.clone());
+        environment.after.notes.extend(skipped_charts.clone());
+        if options.is_base_the_cluster {
+            note_unseen_services(environment, skipped_charts.is_some());
+        }
+    }
     if !environments.iter().flat_map(|it| &it.after.unrendered).any(Unrendered::is_rejected) {
         notes.extend(pruned);
     }
@@ -162,7 +174,7 @@ fn remove_unchanged_charts(
     [old, new]: [&mut Vec<Candidate>; 2],
 ) -> BTreeSet<PathBuf> {
     let mut files = BTreeSet::new();
-    if new.iter().filter(|it| it.chart_path().is_some()).count() <= FEW_CHARTS {
+    if after.options.renders_every_chart || new.iter().filter(|it| it.chart_path().is_some()).count() <= FEW_CHARTS {
         return files;
     }
 
@@ -186,6 +198,13 @@ fn remove_unchanged_charts(
         });
     }
     files
+}
+
+/// `files` are those of the unchanged charts that nothing has rendered.
+fn describe_skipped_charts(tree: &Tree, files: BTreeSet<PathBuf>) -> Option<String> {
+    let charts = files.iter().filter(|file| file.ends_with(CHART));
+    let names = listed(charts.map(|file| tree.shown(parent(file)).to_text()))?;
+    Some(format!("these unchanged charts are left out, unless you pass --every-workload: {names}"))
 }
 
 /// A change of `values-prod.yaml` is one of the chart, although nothing names that file.

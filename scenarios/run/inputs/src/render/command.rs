@@ -78,7 +78,7 @@ impl Commands<'_> {
         let before = self.run(&workspace, &mut old, options, Revision::Base)?;
         let after = self.run(&workspace, &mut new, options, Revision::Current(&before.working))?;
         drop(workspace);
-        let mut environments = environments::changed(&mut new, before.units, after.units);
+        let mut environments = environments::changed(&mut new, before.units, after.units, false);
 
         // If it is not known what the commands have read, only a difference shows that they have seen the change.
         let usages = before.usage.zip(after.usage);

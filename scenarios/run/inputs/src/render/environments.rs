@@ -11,6 +11,7 @@ use super::error::RenderError;
 use super::failures;
 use super::instructions::list_uninterpreted;
 use super::linked_units::list_linked;
+use super::other_namespaces::{Environment, Others, Placement};
 use super::rendered::{Object, Rendered, Unrendered, or};
 use super::shared_objects::{align_refused_copies, list_sharing, merge_copies};
 use super::tree::{Tree, digest};
@@ -76,16 +77,17 @@ impl Unit {
 }
 
 pub(super) fn all(units: Vec<Unit>) -> Vec<(String, Rendered)> {
-    let environments = pack(&paired(Vec::new(), units), &[], MAX_ENVIRONMENTS);
+    let environments = pack(&paired(Vec::new(), units), &[], None, MAX_ENVIRONMENTS);
     environments.into_iter().map(|it| (it.name, it.after)).collect()
 }
 
 pub(super) fn first(units: Vec<Unit>) -> Rendered {
-    pack(&paired(Vec::new(), units), &[], 1).swap_remove(0).after
+    pack(&paired(Vec::new(), units), &[], None, 1).swap_remove(0).after
 }
 
 /// The environments that a change touches, with the unchanged units that it concerns. Without a change, the first.
-pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, after: Vec<Unit>) -> Vec<Compared> {
+/// `is_whole_cluster` tells that nothing but the units describes the cluster.
+pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, after: Vec<Unit>, is_whole_cluster: bool) -> Vec<Compared> {
     let [before, mut after] = split_contradictory([before, after]);
     add_custom_resources(tree, &Vec::from_iter(before.iter().map(|unit| &unit.rendered)), None, &mut after);
     let mut units = paired(before, after);
@@ -94,11 +96,17 @@ pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, after: Vec<Unit>) -> V
     let (mut same, mut changed): (Vec<_>, Vec<_>) = units.into_iter().partition(|it| it.before.equals(&it.after));
     // An object of Flux or Argo CD may have become invalid, and still deploy the same.
     let custom = Vec::from_iter(same.iter_mut().flat_map(|unit| unit.after.custom.drain(..)));
+    let mut others = Vec::new();
     if !changed.is_empty() {
         let linked = &list_linked(&changed, &same) | &list_sharing(&changed, &same);
         let is_near = is_near(&Vec::from_iter(&changed));
-        let concerned = same.into_iter().enumerate().filter(|(place, unit)| linked.contains(place) || is_near(unit));
-        same = concerned.map(|(_, unit)| unit).collect();
+        for (place, unit) in std::mem::take(&mut same).into_iter().enumerate() {
+            if linked.contains(&place) || is_near(&unit) {
+                same.push(unit);
+            } else if !unit.after.is_empty() {
+                others.push(unit);
+            }
+        }
     }
     // A budget or a quota on its own matters in each environment that it fits.
     if changed.iter().any(|unit| objects(unit).next().is_some() && !objects(unit).any(Object::has_pods)) {
@@ -107,7 +115,8 @@ pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, after: Vec<Unit>) -> V
 
     // A finding must not be among the environments that are left over.
     changed.sort_by_key(|unit| !unit.after.unrendered.iter().any(Unrendered::is_rejected));
-    let mut environments = pack(&changed, &same, MAX_ENVIRONMENTS);
+    let others = is_whole_cluster.then_some(Others { units: &others, tree });
+    let mut environments = pack(&changed, &same, others.as_ref(), MAX_ENVIRONMENTS);
     environments.iter_mut().for_each(mark_changes);
     let mut first = environments.remove(0);
     first.after.custom.extend(custom);
@@ -116,7 +125,7 @@ pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, after: Vec<Unit>) -> V
     environments
 }
 
-fn objects(unit: &Compared) -> impl Iterator<Item = &Object> {
+pub(super) fn objects(unit: &Compared) -> impl Iterator<Item = &Object> {
     unit.before.objects.iter().chain(&unit.after.objects)
 }
 
@@ -172,16 +181,27 @@ fn overlap(old: &Unit, new: &Unit) -> usize {
 }
 
 /// Environments until each of `wanted` is in one; at least one. Each gets the further units that fit and matter.
-fn pack(wanted: &[Compared], optional: &[Compared], maximum: usize) -> Vec<Compared> {
+/// With `others`, each is a whole cluster.
+fn pack(wanted: &[Compared], optional: &[Compared], others: Option<&Others<'_>>, maximum: usize) -> Vec<Compared> {
+    let all = Vec::from_iter(wanted.iter().chain(optional).chain(others.iter().flat_map(|others| others.units)));
     let mut waiting: Vec<&Compared> = wanted.iter().collect();
     let mut placed: Vec<&Compared> = Vec::new();
     let mut environments = Vec::new();
     while environments.is_empty() || !waiting.is_empty() && environments.len() < maximum {
         let mut cluster = Members::default();
         let new: Vec<&Compared> = waiting.extract_if(.., |unit| cluster.add(unit)).collect();
+        let environment = Environment::of(&new);
         let is_near = is_near(&new);
-        for unit in placed.iter().copied().filter(|unit| is_near(unit)).chain(optional) {
+        let (near, mut far): (Vec<&Compared>, Vec<&Compared>) = placed.iter().partition(|unit| is_near(unit));
+        let mut optional = Vec::from_iter(optional);
+        environment.sort_by_likeness(&mut optional);
+        for unit in near.into_iter().chain(optional) {
             cluster.add(unit);
+        }
+        let mut placement = Placement::default();
+        if let Some(others) = others {
+            far.extend(others.units);
+            placement = environment.add_others(&mut cluster, far, &all, others.tree);
         }
 
         // It is named after a unit that sets it apart.
@@ -190,7 +210,9 @@ fn pack(wanted: &[Compared], optional: &[Compared], maximum: usize) -> Vec<Compa
             alone.add(unit) && waiting.iter().any(|other| !alone.fits(other))
         };
         let name = new.iter().find(has_rival).or(cluster.units.first()).map(|unit| unit.name.clone());
-        environments.push(cluster.joined(name.unwrap_or_default()));
+        let mut joined = cluster.joined(name.unwrap_or_default());
+        placement.add_notes(&mut joined);
+        environments.push(joined);
         placed.extend(new);
     }
 
@@ -205,21 +227,21 @@ fn pack(wanted: &[Compared], optional: &[Compared], maximum: usize) -> Vec<Compa
 }
 
 #[derive(Default)]
-struct Members<'a> {
-    units: Vec<&'a Compared>,
+pub(super) struct Members<'a> {
+    pub units: Vec<&'a Compared>,
     before: Definitions<'a>,
     after: Definitions<'a>,
 }
 
 impl<'a> Members<'a> {
-    fn fits(&self, unit: &'a Compared) -> bool {
+    pub fn fits(&self, unit: &Compared) -> bool {
         [(&self.before, &unit.before), (&self.after, &unit.after)].into_iter().all(|(known, side)| {
             definitions(side).iter().all(|(identity, value)| known.get(identity).is_none_or(|known| known == value))
         })
     }
 
     /// False if it contradicts a member.
-    fn add(&mut self, unit: &'a Compared) -> bool {
+    pub fn add(&mut self, unit: &'a Compared) -> bool {
         let fits = self.fits(unit);
         if fits {
             self.before.extend(definitions(&unit.before));

@@ -31,6 +31,12 @@ pub struct Options {
     /// The files of that cluster, if the change gets a verdict. What the real tool rejects is then a part of the
     /// result, and no error.
     pub changed_cluster: Option<Arc<Rendered>>,
+    /// For a comparison: whether the cluster is made from the base, which then needs the units of all namespaces.
+    #[doc(hidden)]
+    pub is_base_the_cluster: bool,
+    /// For a comparison: whether the unchanged charts of a large collection are rendered too.
+    #[doc(hidden)]
+    pub renders_every_chart: bool,
 }
 
 impl Options {

@@ -39,6 +39,9 @@ pub struct Rendered {
     pub custom: Vec<CustomResource>,
     /// What was assumed.
     pub notes: Vec<String>,
+    /// The one of `notes` that names the units of other namespaces which the cluster of a change gets.
+    #[doc(hidden)]
+    pub note_on_others: Option<String>,
     /// After a change: the files that differ from those of its base.
     pub edited_files: Vec<Arc<EditedFile>>,
     /// Inputs that do not affect the objects, such as the branch of a source. If a change alters such an input, the

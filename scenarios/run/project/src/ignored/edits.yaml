@@ -206,7 +206,7 @@
   - noted: &clients how its clients react is not known
     paths: >-
       clusterIP clusterIPs externalName externalTrafficPolicy internalTrafficPolicy ports.{appProtocol,nodePort}
-      publishNotReadyAddresses sessionAffinity sessionAffinityConfig type
+      healthCheckNodePort publishNotReadyAddresses sessionAffinity sessionAffinityConfig type
 - of: Ingress
   rows:
   - simulated: silent.yaml

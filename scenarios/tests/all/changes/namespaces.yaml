@@ -1,0 +1,208 @@
+# Each of `apps` is a copy of `app`. `before` and `after` edit the files, as in `links.yaml`.
+app: |
+  apiVersion: apps/v1
+  kind: Deployment
+  metadata: {name: NAME, namespace: NAMESPACE}
+  spec:
+    replicas: 2
+    selector: {matchLabels: {app: NAME}}
+    template:
+      metadata: {labels: {app: NAME}}
+      spec:
+        affinity: {}
+        containers:
+          - name: main
+            image: shop/NAME:1
+            env: []
+            ports: [{containerPort: 8080}]
+            readinessProbe: {tcpSocket: {port: 8080}, periodSeconds: 2}
+            lifecycle: {preStop: {sleep: {seconds: 5}}}
+  ---
+  apiVersion: v1
+  kind: Service
+  metadata: {name: NAME, namespace: NAMESPACE}
+  spec: {selector: {app: NAME}, ports: [{port: 80, targetPort: 8080}]}
+
+parts:
+  - &two {web/all.yaml: [web, shop], db/all.yaml: [db, data]}
+  - &overlays
+    web/dev/all.yaml: [web, shop]
+    web/prod/all.yaml: [web, shop]
+    db/dev/all.yaml: [db, data]
+    db/prod/all.yaml: [db, data]
+  - &port-1 {"ports: [{port: 80,": "type: NodePort, ports: [{nodePort: 30001, port: 80,"}
+  - &port-2 {"ports: [{port: 80,": "type: NodePort, ports: [{nodePort: 30002, port: 80,"}
+  - &larger {"replicas: 2": "replicas: 3"}
+  - &on-each-node {"kind: Deployment": "kind: DaemonSet", "  replicas: 2\n": "", "containerPort: 8080": "containerPort: 8080, hostPort: 9100"}
+  - &host-port {"containerPort: 8080": "containerPort: 8080, hostPort: 9100"}
+  - &calls-db {"env: []": "env: [{name: DB, value: 'http://db.data.svc.cluster.local'}]"}
+  - &fixed-address {"spec: {selector": "spec: {clusterIP: 172.20.0.50, selector"}
+  - &second-service |
+    apiVersion: v1
+    kind: Service
+    metadata: {name: reader, namespace: data}
+    spec: {clusterIP: 172.20.0.50, selector: {app: db}, ports: [{port: 80, targetPort: 8080}]}
+  - &pinned-images |
+    apiVersion: v1
+    kind: ConfigMap
+    metadata: {name: rules, namespace: policies}
+    ---
+    apiVersion: admissionregistration.k8s.io/v1
+    kind: ValidatingAdmissionPolicy
+    metadata: {name: pinned}
+    spec:
+      matchConstraints: {resourceRules: [{apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [deployments]}]}
+      validations: [{expression: "!object.spec.template.spec.containers[0].image.endsWith(':latest')", message: pin the image}]
+    ---
+    apiVersion: admissionregistration.k8s.io/v1
+    kind: ValidatingAdmissionPolicyBinding
+    metadata: {name: pinned}
+    spec: {policyName: pinned, validationActions: [Deny]}
+  - &one-cpu {"env: []": "resources: {requests: {cpu: 1}}"}
+  - &pools "[[cluster.pools]]\nname = 'small'\ncount = 3\ncpu = '2'"
+  - &latest {"db:1": "db:latest"}
+  - &web-by-argo |
+    apiVersion: argoproj.io/v1alpha1
+    kind: Application
+    metadata: {name: web, namespace: argocd}
+    spec: {project: default, source: {repoURL: "https://example.com/shop.git", path: web}, destination: {name: east}}
+
+together:
+  - name: a node port is taken
+    apps: *two
+    before: {web/all.yaml: *port-1, db/all.yaml: *port-2}
+    after: {db/all.yaml: {"30002": "30001"}}
+  - name: a node port is free
+    apps: *two
+    before: {web/all.yaml: *port-1}
+    after: {db/all.yaml: *port-2}
+  - name: a node port is taken, with Argo CD
+    apps: *two
+    before:
+      web/all.yaml: *port-1
+      argo/web/app.yaml: *web-by-argo
+      argo/db/app.yaml: |
+        apiVersion: argoproj.io/v1alpha1
+        kind: Application
+        metadata: {name: db, namespace: argocd}
+        spec: {project: default, source: {repoURL: "https://example.com/shop.git", path: db}, destination: {name: east}}
+    after: {db/all.yaml: *port-1}
+  - name: a node port is taken in the same environment
+    apps: *overlays
+    before: {web/dev/all.yaml: *port-2, web/prod/all.yaml: *port-1}
+    after: {db/prod/all.yaml: *port-1}
+  - name: a host port is taken
+    apps: *two
+    before: {web/all.yaml: *on-each-node}
+    after: {db/all.yaml: *host-port}
+  - name: a node port is taken by an application with the same host port
+    apps: *two
+    before: {web/all.yaml: {"ports: [{port: 80,": "type: NodePort, ports: [{nodePort: 30001, port: 80,", "containerPort: 8080": "containerPort: 8080, hostPort: 9100"}, db/all.yaml: *host-port}
+    after: {db/all.yaml: *port-1}
+  - name: another application takes the room
+    apps: *two
+    before: {wavetank.toml: *pools, web/all.yaml: *one-cpu, db/all.yaml: *one-cpu}
+    after: {db/all.yaml: {"replicas: 2": "replicas: 5"}}
+  - name: a cluster IP is taken
+    apps: *two
+    before: {web/all.yaml: *fixed-address}
+    after: {db/reader.yaml: *second-service}
+  - name: a cluster IP is free
+    apps: *two
+    before: {web/all.yaml: *fixed-address}
+    after: {db/reader.yaml: "{apiVersion: v1, kind: Service, metadata: {name: reader, namespace: data}, spec: {clusterIP: 172.20.0.51, selector: {app: db}, ports: [{port: 80, targetPort: 8080}]}}"}
+  - name: a NetworkPolicy shuts out a caller
+    apps: *two
+    before: {web/all.yaml: *calls-db}
+    after:
+      db/policy.yaml: |
+        apiVersion: networking.k8s.io/v1
+        kind: NetworkPolicy
+        metadata: {name: own, namespace: data}
+        spec: {podSelector: {}, ingress: [{from: [{podSelector: {}}]}]}
+  - name: a called Service is renamed
+    apps: *two
+    before: {web/all.yaml: *calls-db}
+    after: {db/all.yaml: {"Service\nmetadata: {name: db": "Service\nmetadata: {name: store"}}
+  - name: an address gets a wrong port
+    apps: *two
+    before: {web/all.yaml: *calls-db}
+    after: {web/all.yaml: {"cluster.local": "cluster.local:81"}}
+  - name: an admission policy refuses the change
+    apps: *two
+    before: {policies/all.yaml: *pinned-images}
+    after: {db/all.yaml: *latest}
+
+apart:
+  - name: a node port is taken only in another environment
+    apps: *overlays
+    before: {web/dev/all.yaml: *port-1, web/prod/all.yaml: *port-2}
+    after: {db/prod/all.yaml: *port-1}
+  - name: the same within one namespace
+    apps: {web/dev/all.yaml: [web, shop], web/prod/all.yaml: [web, shop], db/dev/all.yaml: [db, shop], db/prod/all.yaml: [db, shop]}
+    before: {web/dev/all.yaml: *port-1, web/prod/all.yaml: *port-2}
+    after: {db/prod/all.yaml: *port-1}
+  - name: only another environment has the admission policy
+    apps: {dev/db/all.yaml: [db, data], prod/db/all.yaml: [db, data]}
+    before: {dev/policies/all.yaml: *pinned-images}
+    after: {prod/db/all.yaml: *latest}
+  - name: only test data has the admission policy
+    apps: *two
+    before: {testdata/all.yaml: *pinned-images}
+    after: {db/all.yaml: *latest}
+  - name: two applications have always had the same node port
+    apps: {east/all.yaml: [blog, east], west/all.yaml: [web, west]}
+    before: {east/all.yaml: *port-1, west/all.yaml: *port-1}
+    after: {west/all.yaml: *larger}
+  - name: a copy in another namespace is another environment, and takes no room
+    apps: {prod/web/all.yaml: [web, prod], staging/web/all.yaml: [web, staging], staging/db/all.yaml: [db, staging]}
+    before: {wavetank.toml: *pools, prod/web/all.yaml: *one-cpu, staging/web/all.yaml: *one-cpu}
+    after: {prod/web/all.yaml: *larger}
+  - name: a node port is promoted from that environment
+    apps: {prod/web/all.yaml: [web, prod], staging/web/all.yaml: [web, staging]}
+    before: {staging/web/all.yaml: *port-1}
+    after: {prod/web/all.yaml: *port-1}
+  - name: Flux has two clusters
+    apps: *two
+    before:
+      web/all.yaml: *port-1
+      clusters/east/apps.yaml: |
+        apiVersion: kustomize.toolkit.fluxcd.io/v1
+        kind: Kustomization
+        metadata: {name: apps, namespace: flux-system}
+        spec: {interval: 1m, prune: true, path: ./web, sourceRef: {kind: GitRepository, name: flux-system}}
+      clusters/west/apps.yaml: |
+        apiVersion: kustomize.toolkit.fluxcd.io/v1
+        kind: Kustomization
+        metadata: {name: apps, namespace: flux-system}
+        spec: {interval: 1m, prune: true, path: ./db, sourceRef: {kind: GitRepository, name: flux-system}}
+    after: {db/all.yaml: *port-1}
+  - name: Argo CD does not deploy the other folder
+    apps: *two
+    before: {db/all.yaml: *port-1, argo/web/app.yaml: *web-by-argo}
+    after: {web/all.yaml: *port-1}
+  - name: Argo CD deploys to another cluster
+    apps: *two
+    before:
+      web/all.yaml: *port-1
+      argo/web/app.yaml: *web-by-argo
+      argo/db/app.yaml: |
+        apiVersion: argoproj.io/v1alpha1
+        kind: Application
+        metadata: {name: db, namespace: argocd}
+        spec: {project: default, source: {repoURL: "https://example.com/shop.git", path: db}, destination: {name: west}}
+    after: {db/all.yaml: *port-1}
+  - name: the user names the paths of one cluster
+    apps: *two
+    before: {web/all.yaml: *port-1}
+    after: {db/all.yaml: *port-1}
+    flags: db
+  - name: a collection of charts is left out
+    apps: *two
+    charts: 9
+    after: {db/all.yaml: *port-1}
+  - name: the user asks for every workload
+    apps: *two
+    charts: 9
+    after: {db/all.yaml: *port-1}
+    flags: --every-workload
