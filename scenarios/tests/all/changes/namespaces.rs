@@ -22,6 +22,9 @@ struct Row {
     #[serde(default)]
     before: Value,
     after: Value,
+    /// The files that the change adds, each with the file that it is a copy of.
+    #[serde(default)]
+    copies: BTreeMap<String, String>,
     /// Number of charts that the change leaves alone.
     #[serde(default)]
     charts: usize,
@@ -54,6 +57,9 @@ fn ask(app: &str, row: &Row) -> String {
     edit_files(&folder, &mut files, &row.before);
     commit_all(&folder);
     edit_files(&folder, &mut files, &row.after);
+    for (copy, original) in &row.copies {
+        folder.write(copy, &files[original]);
+    }
 
     let outcome = folder.run(&format!("{GATE} {}", row.flags));
     assert_eq!(outcome.stderr, "", "{}", row.name);
@@ -64,7 +70,7 @@ fn ask(app: &str, row: &Row) -> String {
     let report: Value = serde_json::from_str(&folder.read("out/check/check.json")).unwrap();
     let screen = Vec::from_iter(outcome.stdout.split_whitespace()).join(" ");
     for line in report["assumed"].as_array().unwrap().iter().map(|line| line.as_str().unwrap()) {
-        if ["the cluster is assumed", "left out", "node port"].iter().any(|words| line.contains(words)) {
+        if ["another cluster", "left out", "node port"].iter().any(|words| line.contains(words)) {
             let place = if screen.contains(line) { "screen" } else { "details" };
             answer += &format!("- {place}: {line}\n");
         }

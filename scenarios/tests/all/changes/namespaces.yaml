@@ -60,6 +60,7 @@ parts:
     spec: {policyName: pinned, validationActions: [Deny]}
   - &one-cpu {"env: []": "resources: {requests: {cpu: 1}}"}
   - &pools "[[cluster.pools]]\nname = 'small'\ncount = 3\ncpu = '2'"
+  - &budget "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: db, namespace: data}, spec: {maxUnavailable: 1, selector: {matchLabels: {app: db}}}}"
   - &latest {"db:1": "db:latest"}
   - &web-by-argo |
     apiVersion: argoproj.io/v1alpha1
@@ -91,6 +92,21 @@ together:
     apps: *overlays
     before: {web/dev/all.yaml: *port-2, web/prod/all.yaml: *port-1}
     after: {db/prod/all.yaml: *port-1}
+  - name: an application is promoted, with a node port that is taken
+    apps: {dev/web/all.yaml: [web, shop], prod/db/all.yaml: [db, data]}
+    before:
+      dev/web/all.yaml: *port-1
+      prod/db/all.yaml: *port-1
+    copies: {prod/web/all.yaml: dev/web/all.yaml}
+    after: {}
+  - name: a budget is deleted, and an equal environment keeps it
+    apps: {dev/db/all.yaml: [db, data], prod/db/all.yaml: [db, data]}
+    before: {dev/db/budget.yaml: *budget, prod/db/budget.yaml: *budget}
+    after: {prod/db/budget.yaml: null}
+  - name: a folder is deleted, and an equal folder stays
+    apps: {db/all.yaml: [db, data]}
+    before: {dev/budget.yaml: *budget, prod/budget.yaml: *budget}
+    after: {prod/budget.yaml: null}
   - name: a host port is taken
     apps: *two
     before: {web/all.yaml: *on-each-node}
@@ -146,6 +162,10 @@ apart:
     apps: {dev/db/all.yaml: [db, data], prod/db/all.yaml: [db, data]}
     before: {dev/policies/all.yaml: *pinned-images}
     after: {prod/db/all.yaml: *latest}
+  - name: an unchanged application tells the environments apart
+    apps: {prod/web/all.yaml: [web, shop], prod/db/all.yaml: [db, data], dev/db/all.yaml: [db, data], dev/cache/all.yaml: [cache, cache]}
+    before: {dev/db/all.yaml: *larger, dev/cache/all.yaml: *port-1}
+    after: {prod/web/all.yaml: *port-1}
   - name: only test data has the admission policy
     apps: *two
     before: {testdata/all.yaml: *pinned-images}

@@ -11,9 +11,9 @@ use super::error::RenderError;
 use super::failures;
 use super::instructions::list_uninterpreted;
 use super::linked_units::list_linked;
-use super::other_namespaces::{Environment, Others, Placement};
+use super::neighbours::{Environment, Others};
 use super::rendered::{Object, Rendered, Unrendered, or};
-use super::shared_objects::{align_refused_copies, list_sharing, merge_copies};
+use super::shared_objects::{align_refused_copies, describe_kept_copies, list_sharing, merge_copies};
 use super::tree::{Tree, digest};
 
 /// Maximum number of environments of one command.
@@ -38,10 +38,10 @@ pub struct Compared {
     pub after: Rendered,
 }
 
-type Definitions<'a> = BTreeMap<[&'a str; 4], &'a Value>;
+pub(super) type Definitions<'a> = BTreeMap<[&'a str; 4], &'a Value>;
 
 /// Without the kinds that many units bring along.
-fn definitions(rendered: &Rendered) -> Definitions<'_> {
+pub(super) fn definitions(rendered: &Rendered) -> Definitions<'_> {
     let counts = |it: &&Object| !it.is_unread && !matches!(it.kind(), "Namespace" | "CustomResourceDefinition");
     rendered.objects.iter().filter(counts).map(|object| (object.identity(), &object.value)).collect()
 }
@@ -193,15 +193,13 @@ fn pack(wanted: &[Compared], optional: &[Compared], others: Option<&Others<'_>>,
         let environment = Environment::of(&new);
         let is_near = is_near(&new);
         let (near, mut far): (Vec<&Compared>, Vec<&Compared>) = placed.iter().partition(|unit| is_near(unit));
-        let mut optional = Vec::from_iter(optional);
-        environment.sort_by_likeness(&mut optional);
-        for unit in near.into_iter().chain(optional) {
+        for unit in near {
             cluster.add(unit);
         }
-        let mut placement = Placement::default();
+        let mut placement = environment.add_near(&mut cluster, optional.iter().collect());
         if let Some(others) = others {
             far.extend(others.units);
-            placement = environment.add_others(&mut cluster, far, &all, others.tree);
+            environment.add_others(&mut cluster, &mut placement, far, &all, others.tree);
         }
 
         // It is named after a unit that sets it apart.
@@ -212,6 +210,7 @@ fn pack(wanted: &[Compared], optional: &[Compared], others: Option<&Others<'_>>,
         let name = new.iter().find(has_rival).or(cluster.units.first()).map(|unit| unit.name.clone());
         let mut joined = cluster.joined(name.unwrap_or_default());
         placement.add_notes(&mut joined);
+        joined.after.notes.extend(describe_kept_copies(&cluster.units));
         environments.push(joined);
         placed.extend(new);
     }

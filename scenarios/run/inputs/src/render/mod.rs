@@ -8,7 +8,7 @@
 //! * `command` – any other tool, which the user names; `remote` – what `wavetank fetch` has to download.
 //! * `delivery`, with `flux`, `variables`, `argo` and `application_set` – replaces their objects by what they deploy.
 //! * `environments` – which units share a cluster, before and after a change; `base` – the files before it.
-//! * `linked_units` and `other_namespaces` – the unchanged units that the cluster of a change gets.
+//! * `linked_units` and `neighbours` – the unchanged units that the cluster of a change gets.
 //! * `error`, with `helm_failure` – whether the real tool would fail too; `failures` – whether a change is at fault.
 //! * `refusals`, with `projects` – what Flux and Argo CD can build, and refuse to apply.
 //! * `definitions`, with `known_fields` – the custom resources of a change, with the definitions that they must fit.
@@ -40,8 +40,8 @@ mod known_fields;
 mod kustomize;
 mod layers;
 mod linked_units;
+mod neighbours;
 mod options;
-mod other_namespaces;
 mod parsed;
 mod pinning;
 mod plain;

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use import::derive::listed;
 use references::Manifest;
 
-use super::environments::Compared;
+use super::environments::{Compared, definitions};
 use super::release::Deployer;
 use super::rendered::{Object, Rendered};
 
@@ -75,6 +76,34 @@ fn describe_clash(object: &Object, owner: &Object) -> String {
         owner.origin.release.name,
         object.title()
     )
+}
+
+/// Says that a removed object stays because another unit has it too. That unit may be meant for another cluster. For
+/// the objects of a release, its tool decides.
+pub(super) fn describe_kept_copies(units: &[&Compared]) -> Option<String> {
+    let mut removed = BTreeSet::new();
+    for unit in units {
+        let kept = definitions(&unit.after);
+        removed.extend(definitions(&unit.before).into_keys().filter(|identity| !kept.contains_key(identity)));
+    }
+    if removed.is_empty() {
+        return None;
+    }
+
+    let mut copies = Vec::new();
+    for unit in units {
+        let earlier = definitions(&unit.before);
+        for object in unit.after.objects.iter().filter(|object| object.origin.release.name.is_empty()) {
+            if removed.contains(&object.identity()) && earlier.contains_key(&object.identity()) {
+                copies.push(format!("{} in {}", object.title(), unit.name));
+            }
+        }
+    }
+    Some(format!(
+        "what the change removes is assumed to stay, because another folder has it too: {}; if that is for another \
+         cluster, pass only the folders of this one",
+        listed(copies)?
+    ))
 }
 
 /// The places in `same` of the charts that own an object which a changed chart has too, as a ClusterRole may be.

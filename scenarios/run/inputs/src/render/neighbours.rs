@@ -1,4 +1,4 @@
-//! Which units of other namespaces share the cluster of a change.
+//! Which unchanged units share the cluster of a change.
 //!
 //! A namespace is no boundary: a Service elsewhere may hold a node port, and a workload elsewhere may call a changed
 //! Service. So the cluster gets those units too, and `check` leaves out the workloads that the change cannot affect.
@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use import::derive::listed;
 use references::Manifest;
+use serde_json::Value;
 
-use super::environments::{Compared, Members, objects};
+use super::environments::{Compared, Members, definitions, objects};
 use super::release::Deployer;
 use super::relevance::is_irrelevant;
 use super::rendered::Rendered;
@@ -22,11 +23,16 @@ pub(super) struct Others<'a> {
 }
 
 /// The units that a cluster is made for.
+#[derive(Default)]
 pub(super) struct Environment<'a> {
     units: &'a [&'a Compared],
     /// The words in their names: `apps`, `web`, `prod`.
     words: BTreeSet<&'a str>,
     destinations: BTreeSet<&'a str>,
+    /// Their objects of Flux and Argo CD before the change.
+    instructions: BTreeMap<[&'a str; 4], &'a Value>,
+    /// Each of their workloads, with the number of workloads in its unit.
+    sizes: BTreeMap<[&'a str; 2], usize>,
 }
 
 /// Why a unit is left out.
@@ -46,52 +52,79 @@ pub(super) struct Placement<'a> {
 
 impl<'a> Environment<'a> {
     pub fn of(units: &'a [&'a Compared]) -> Self {
-        let words = units.iter().flat_map(|unit| split_name(unit)).collect();
-        Environment { units, words, destinations: units.iter().flat_map(|unit| list_destinations(unit)).collect() }
+        let mut environment = Environment { units, ..Environment::default() };
+        for unit in units {
+            environment.words.extend(split_name(unit));
+            environment.destinations.extend(list_destinations(unit));
+            let stated = unit.before.instructions.iter().map(|instruction| &instruction.object);
+            environment.instructions.extend(stated.map(|object| (object.identity(), &object.value)));
+            // A deleted folder may have been replaced by its copy.
+            if !unit.after.objects.is_empty() {
+                let workloads = list_workloads(unit);
+                environment.sizes.extend(workloads.iter().map(|workload| (*workload, workloads.len())));
+            }
+        }
+        environment
     }
 
-    /// Of two units that contradict each other, the cluster gets the first. So `db/prod` must come before `db/dev`
-    /// for a change of `web/prod`.
-    pub fn sort_by_likeness(&self, units: &mut [&Compared]) {
-        units.sort_by_cached_key(|unit| std::cmp::Reverse(split_name(unit).intersection(&self.words).count()));
+    /// Adds the unchanged units that share a namespace or a reference with the change. An equal copy for another
+    /// cluster must stay out, or its objects would hide those that the change adds or deletes.
+    pub fn add_near<'u>(&self, cluster: &mut Members<'u>, mut units: Vec<&'u Compared>) -> Placement<'u> {
+        let mut placement = Placement::default();
+        self.sort_by_likeness(&mut units);
+        for unit in units {
+            // Two releases can have the same objects in one cluster, and their tool decides what happens.
+            let has_release = objects(unit).any(|object| !object.origin.release.name.is_empty());
+            if self.has_destination_of(unit) == Some(false) {
+                placement.leave_out(unit, Sign::OtherDestination);
+            } else if self.has_other_instruction(unit) || self.is_copy(unit) && !has_release || !cluster.add(unit) {
+                placement.leave_out(unit, Sign::OtherEnvironment);
+            }
+        }
+        placement
     }
 
     /// Adds those `candidates` to the cluster that show no sign of being meant for another. `all` are all units.
     pub fn add_others<'u>(
         &self,
         cluster: &mut Members<'u>,
+        placement: &mut Placement<'u>,
         mut candidates: Vec<&'u Compared>,
         all: &[&Compared],
         tree: &Tree,
-    ) -> Placement<'u> {
+    ) {
+        self.sort_by_likeness(&mut candidates);
         let rivals = self.list_rivals(all);
-        let rival_words = &rivals.iter().flat_map(|unit| split_name(unit)).collect::<BTreeSet<_>>() - &self.words;
         let rival_names = BTreeSet::from_iter(rivals.iter().map(|unit| &unit.name));
+        let mut rival_words = list_words_of_later_environments(&candidates);
+        rival_words.extend(rivals.iter().flat_map(|unit| split_name(unit)));
+        rival_words.retain(|word| !self.words.contains(word));
         let needs_tool = self.units.iter().all(|unit| is_deployed_by_tool(unit));
         let mut held_ports = BTreeSet::from_iter(cluster.units.iter().flat_map(|unit| list_node_ports(&unit.before)));
 
-        let mut placement = Placement::default();
-        self.sort_by_likeness(&mut candidates);
         for unit in candidates {
             let ports = list_node_ports(&unit.before);
-            let sign = if self.has_destination_of(unit) == Some(false) {
-                Sign::OtherDestination
+            if self.has_destination_of(unit) == Some(false) {
+                placement.leave_out(unit, Sign::OtherDestination);
             } else if rival_names.contains(&unit.name) || !split_name(unit).is_disjoint(&rival_words) {
-                Sign::OtherEnvironment
+                placement.leave_out(unit, Sign::OtherEnvironment);
             } else if is_sample(tree, unit) || needs_tool && !is_deployed_by_tool(unit) {
-                Sign::NotDeployed
+                placement.leave_out(unit, Sign::NotDeployed);
             } else if !ports.is_disjoint(&held_ports) {
-                Sign::SameNodePort
+                placement.leave_out(unit, Sign::SameNodePort);
             } else if cluster.add(unit) {
                 placement.together.push(unit);
                 held_ports.extend(ports);
-                continue;
             } else {
-                Sign::OtherEnvironment
-            };
-            placement.apart.entry(sign).or_default().push(unit);
+                placement.leave_out(unit, Sign::OtherEnvironment);
+            }
         }
-        placement
+    }
+
+    /// Of two units that contradict each other, the cluster gets the first. So `db/prod` must come before `db/dev`
+    /// for a change of `web/prod`.
+    fn sort_by_likeness(&self, units: &mut [&Compared]) {
+        units.sort_by_cached_key(|unit| std::cmp::Reverse(split_name(unit).intersection(&self.words).count()));
     }
 
     /// `None` unless Argo CD deploys both this environment and the unit.
@@ -100,42 +133,47 @@ impl<'a> Environment<'a> {
         (!own.is_empty() && !self.destinations.is_empty()).then(|| !own.is_disjoint(&self.destinations))
     }
 
+    /// Each cluster of Flux has a Kustomization `flux-system` of its own, for example.
+    fn has_other_instruction(&self, unit: &Compared) -> bool {
+        let mut stated = unit.before.instructions.iter().map(|instruction| &instruction.object);
+        stated.any(|object| self.instructions.get(&object.identity()).is_some_and(|own| **own != object.value))
+    }
+
+    /// Two applications may each have a `redis`. Two environments of one application have most workloads in common.
+    fn is_copy(&self, unit: &Compared) -> bool {
+        let workloads = list_workloads(unit);
+        let shared = Vec::from_iter(workloads.iter().filter_map(|workload| self.sizes.get(workload).copied()));
+        2 * shared.len() > shared.iter().copied().fold(workloads.len(), usize::max)
+    }
+
     /// The other environments of these units, such as `web/staging` for `web/prod`.
     fn list_rivals<'u>(&self, all: &[&'u Compared]) -> Vec<&'u Compared> {
         let mut own = Members::default();
-        let mut instructions = BTreeMap::new();
-        // Each workload, with the number of workloads in its unit.
-        let mut sizes = BTreeMap::new();
         for unit in self.units {
             own.add(unit);
-            let workloads = list_workloads(unit);
-            sizes.extend(workloads.iter().map(|workload| (*workload, workloads.len())));
-            instructions.extend(unit.before.instructions.iter().map(|it| (it.object.identity(), &it.object.value)));
         }
-
-        let mut rivals = Vec::new();
-        for &unit in all {
-            // Each cluster of Flux has a Kustomization `flux-system` of its own.
-            let mut stated = unit.before.instructions.iter().map(|instruction| &instruction.object);
-            let has_other_instruction =
-                stated.any(|object| instructions.get(&object.identity()).is_some_and(|own| **own != object.value));
-            let is_copy = has_mostly_same_workloads(unit, &sizes);
-            if has_other_instruction || !own.fits(unit) || is_copy && self.has_destination_of(unit) != Some(true) {
-                rivals.push(unit);
-            }
-        }
-        rivals
+        let is_rival = |unit: &&Compared| {
+            let is_copy_elsewhere = self.is_copy(unit) && self.has_destination_of(unit) != Some(true);
+            is_copy_elsewhere || self.has_other_instruction(unit) || !own.fits(unit)
+        };
+        all.iter().copied().filter(is_rival).collect()
     }
 }
 
-impl Placement<'_> {
+impl<'a> Placement<'a> {
+    fn leave_out(&mut self, unit: &'a Compared, sign: Sign) {
+        self.apart.entry(sign).or_default().push(unit);
+    }
+
     /// Both sides get a note that is only a detail. The first screen of a report has those that only the change gets.
     pub fn add_notes(&self, environment: &mut Compared) {
         let new_ports = list_new_node_ports(environment);
         let has_new_port = |unit: &&Compared| !list_node_ports(&unit.after).is_disjoint(&new_ports);
 
         if let Some(names) = name_units(&self.together) {
-            let note = format!("the cluster is assumed to also run {names}; if not, pass only the cluster's own paths");
+            let note = format!(
+                "the cluster is assumed to also run {names}; if that is for another cluster, pass only the folders of this one"
+            );
             if !self.together.iter().any(has_new_port) {
                 environment.before.note(note.clone());
             }
@@ -152,7 +190,7 @@ impl Placement<'_> {
         let holders = Vec::from_iter(self.apart.values().flatten().copied().filter(has_new_port));
         if let Some(names) = name_units(&holders) {
             environment.after.note(format!(
-                "the cluster is assumed not to run {names}, where a Service has a node port that the change asks for"
+                "{names} already has a node port that the change asks for, but is assumed to be for another cluster"
             ));
         }
     }
@@ -163,7 +201,7 @@ impl Sign {
         match self {
             Sign::OtherDestination => "the destination in Argo CD is another cluster",
             Sign::OtherEnvironment => "this seems to be another environment",
-            Sign::SameNodePort => "one cluster cannot have had the same node port twice",
+            Sign::SameNodePort => "it had the same node port as another folder before the change",
             Sign::NotDeployed => "this does not seem to be deployed",
         }
     }
@@ -174,12 +212,34 @@ pub(super) fn note_unseen_services(environment: &mut Compared, has_skipped_chart
     let Some(ports) = listed(list_new_node_ports(environment).iter().map(i64::to_string)) else { return };
     let unrendered = environment.after.unrendered.iter().filter(|missing| missing.may_have_pods);
     let mut unseen = Vec::from_iter(unrendered.map(|missing| missing.what.clone()));
+    unseen.dedup();
     if has_skipped_charts {
         unseen.insert(0, "the unchanged charts (--every-workload renders them)".to_owned());
     }
     if let Some(names) = listed(unseen) {
         environment.after.note(format!("node port {ports} is assumed to be free in what is not rendered: {names}"));
     }
+}
+
+/// `staging`, if `staging/db` contradicts `prod/db` and comes later in `units`.
+fn list_words_of_later_environments<'a>(units: &[&'a Compared]) -> BTreeSet<&'a str> {
+    let mut first = Members::default();
+    let mut words = BTreeSet::new();
+    let mut contested = BTreeSet::new();
+    for unit in units {
+        if !first.add(unit) {
+            words.extend(split_name(unit));
+            contested.extend(definitions(&unit.after).into_keys());
+        }
+    }
+    for unit in first.units {
+        if definitions(&unit.after).keys().any(|identity| contested.contains(identity)) {
+            for word in split_name(unit) {
+                words.remove(word);
+            }
+        }
+    }
+    words
 }
 
 fn name_units(units: &[&Compared]) -> Option<String> {
@@ -210,13 +270,6 @@ fn list_new_node_ports(unit: &Compared) -> BTreeSet<i64> {
 /// The kinds and names, without what an overlay adds to a name.
 fn list_workloads(unit: &Compared) -> BTreeSet<[&str; 2]> {
     objects(unit).filter(|object| object.has_pods()).map(|object| [object.kind(), &object.origin.patch_name]).collect()
-}
-
-/// Two applications may each have a `redis`. Two environments of one application have most workloads in common.
-fn has_mostly_same_workloads(unit: &Compared, sizes: &BTreeMap<[&str; 2], usize>) -> bool {
-    let workloads = list_workloads(unit);
-    let shared = Vec::from_iter(workloads.iter().filter_map(|workload| sizes.get(workload).copied()));
-    2 * shared.len() > shared.iter().copied().fold(workloads.len(), usize::max)
 }
 
 /// The clusters that Argo CD deploys the unit to.
