@@ -172,7 +172,8 @@ impl<'a> Placement<'a> {
 
         if let Some(names) = name_units(&self.together) {
             let note = format!(
-                "the cluster is assumed to also run {names}; if that is for another cluster, pass only the folders of this one"
+                "the cluster is assumed to also run {names}; if that is for another cluster, pass only the folders of \
+                 this one"
             );
             if !self.together.iter().any(has_new_port) {
                 environment.before.note(note.clone());
