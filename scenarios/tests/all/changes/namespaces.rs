@@ -70,7 +70,10 @@ fn ask(app: &str, row: &Row) -> String {
     let report: Value = serde_json::from_str(&folder.read("out/check/check.json")).unwrap();
     let screen = Vec::from_iter(outcome.stdout.split_whitespace()).join(" ");
     for line in report["assumed"].as_array().unwrap().iter().map(|line| line.as_str().unwrap()) {
-        if ["another cluster", "left out", "node port"].iter().any(|words| line.contains(words)) {
+        if ["another cluster", "one cluster", "that cluster", "left out", "node port", "default values"]
+            .iter()
+            .any(|words| line.contains(words))
+        {
             let place = if screen.contains(line) { "screen" } else { "details" };
             answer += &format!("- {place}: {line}\n");
         }
@@ -86,4 +89,10 @@ fn a_change_is_judged_with_the_folders_of_other_namespaces() {
 #[test]
 fn the_folders_of_other_clusters_raise_no_alarm() {
     check_group("apart");
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn with_real_helm_the_report_names_the_values_that_an_unchanged_chart_lacks() {
+    check_group("charts");
 }

@@ -61,12 +61,18 @@ parts:
   - &one-cpu {"env: []": "resources: {requests: {cpu: 1}}"}
   - &pools "[[cluster.pools]]\nname = 'small'\ncount = 3\ncpu = '2'"
   - &budget "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: db, namespace: data}, spec: {maxUnavailable: 1, selector: {matchLabels: {app: db}}}}"
+  - &renamed {"Service\nmetadata: {name: db": "Service\nmetadata: {name: store"}
   - &latest {"db:1": "db:latest"}
   - &web-by-argo |
     apiVersion: argoproj.io/v1alpha1
     kind: Application
     metadata: {name: web, namespace: argocd}
     spec: {project: default, source: {repoURL: "https://example.com/shop.git", path: web}, destination: {name: east}}
+  - &db-by-argo-elsewhere |
+    apiVersion: argoproj.io/v1alpha1
+    kind: Application
+    metadata: {name: db, namespace: argocd}
+    spec: {project: default, source: {repoURL: "https://example.com/shop.git", path: db}, destination: {name: west}}
 
 together:
   - name: a node port is taken
@@ -107,6 +113,64 @@ together:
     apps: {db/all.yaml: [db, data]}
     before: {dev/budget.yaml: *budget, prod/budget.yaml: *budget}
     after: {prod/budget.yaml: null}
+  - name: an application is deleted, and an equal environment keeps it
+    apps: *overlays
+    before: {web/dev/all.yaml: *calls-db, web/prod/all.yaml: *calls-db}
+    after: {db/prod/all.yaml: null}
+  - name: equal environments change, and only the later one has a caller
+    apps: *overlays
+    before: {web/prod/all.yaml: *calls-db}
+    after: {db/dev/all.yaml: *renamed, db/prod/all.yaml: *renamed}
+  - name: the same with more environments than a check has
+    apps:
+      db/c01/all.yaml: &db [db, data]
+      db/c02/all.yaml: *db
+      db/c03/all.yaml: *db
+      db/c04/all.yaml: *db
+      db/c05/all.yaml: *db
+      db/c06/all.yaml: *db
+      db/c07/all.yaml: *db
+      db/c08/all.yaml: *db
+      db/c09/all.yaml: *db
+      db/c10/all.yaml: *db
+      db/c11/all.yaml: *db
+      web/c01/all.yaml: [web, shop]
+      web/c02/all.yaml: [web, shop]
+    before:
+      web/c02/all.yaml: *calls-db
+      db/c11/all.yaml: *larger
+    after:
+      db/c01/all.yaml: *renamed
+      db/c02/all.yaml: *renamed
+      db/c03/all.yaml: *renamed
+      db/c04/all.yaml: *renamed
+      db/c05/all.yaml: *renamed
+      db/c06/all.yaml: *renamed
+      db/c07/all.yaml: *renamed
+      db/c08/all.yaml: *renamed
+      db/c09/all.yaml: *renamed
+      db/c10/all.yaml: *renamed
+      db/c11/all.yaml: *renamed
+  - name: two applications change, each in another environment
+    apps: {web/dev/all.yaml: [web, shop], web/prod/all.yaml: [web, shop], cache/dev/all.yaml: [cache, cache], db/prod/all.yaml: [db, data]}
+    before: {web/prod/all.yaml: *calls-db}
+    after: {cache/dev/all.yaml: *larger, db/prod/all.yaml: *renamed}
+  - name: the path of the change names no environment
+    apps: {web/dev/all.yaml: [web, shop], web/prod/all.yaml: [web, shop], prod/cache/all.yaml: [cache, cache], db/all.yaml: [db, data]}
+    before: {web/prod/all.yaml: *larger}
+    after: {db/all.yaml: *larger}
+  - name: the same within one namespace
+    apps: {web/dev/all.yaml: [web, shop], web/prod/all.yaml: [web, shop], db/all.yaml: [db, shop]}
+    before: {web/prod/all.yaml: *larger}
+    after: {db/all.yaml: *larger}
+  - name: an environment has regions
+    apps: {web/dev-eu/all.yaml: [web, shop], web/prod-eu/all.yaml: [web, shop], web/prod-us/all.yaml: [web, shop], db/prod/all.yaml: [db, data], cache/eu/all.yaml: [cache, cache]}
+    before: {web/prod-us/all.yaml: *larger, cache/eu/all.yaml: *port-1}
+    after: {db/prod/all.yaml: *port-1}
+  - name: one folder has the Applications of two clusters
+    apps: *two
+    before: {web/all.yaml: *port-1, argo/web.yaml: *web-by-argo, argo/db.yaml: *db-by-argo-elsewhere}
+    after: {db/all.yaml: *port-1}
   - name: a host port is taken
     apps: *two
     before: {web/all.yaml: *on-each-node}
@@ -139,7 +203,7 @@ together:
   - name: a called Service is renamed
     apps: *two
     before: {web/all.yaml: *calls-db}
-    after: {db/all.yaml: {"Service\nmetadata: {name: db": "Service\nmetadata: {name: store"}}
+    after: {db/all.yaml: *renamed}
   - name: an address gets a wrong port
     apps: *two
     before: {web/all.yaml: *calls-db}
@@ -206,17 +270,18 @@ apart:
     before:
       web/all.yaml: *port-1
       argo/web/app.yaml: *web-by-argo
-      argo/db/app.yaml: |
-        apiVersion: argoproj.io/v1alpha1
-        kind: Application
-        metadata: {name: db, namespace: argocd}
-        spec: {project: default, source: {repoURL: "https://example.com/shop.git", path: db}, destination: {name: west}}
+      argo/db/app.yaml: *db-by-argo-elsewhere
     after: {db/all.yaml: *port-1}
   - name: the user names the paths of one cluster
     apps: *two
     before: {web/all.yaml: *port-1}
     after: {db/all.yaml: *port-1}
     flags: db
+  - name: the user names the Application of one cluster
+    apps: *two
+    before: {web/all.yaml: *port-1, argo/web.yaml: *web-by-argo, argo/db.yaml: *db-by-argo-elsewhere}
+    after: {db/all.yaml: *port-1}
+    flags: argo/db.yaml
   - name: a collection of charts is left out
     apps: *two
     charts: 9
@@ -226,3 +291,27 @@ apart:
     charts: 9
     after: {db/all.yaml: *port-1}
     flags: --every-workload
+
+charts:
+  - name: an unchanged chart has a file of values for the same environment
+    apps: &charts {web/templates/all.yaml: [web, shop], db/templates/all.yaml: [db, data]}
+    before: &chart-files
+      web/Chart.yaml: "{apiVersion: v2, name: web, version: 1.0.0}"
+      web/templates/all.yaml: &port-from-values {"ports: [{port: 80,": "type: NodePort, ports: [{nodePort: {{ .Values.port }}, port: 80,"}
+      web/values.yaml: "port: 30001"
+      web/values-dev.yaml: "port: 30002"
+      web/values-prod.yaml: "port: 30003"
+      db/Chart.yaml: "{apiVersion: v2, name: db, version: 1.0.0}"
+      db/templates/all.yaml: *port-from-values
+      db/values.yaml: "port: 30004"
+      db/values-prod.yaml: "port: 30005"
+    after: {db/values-prod.yaml: {"30005": "30003"}}
+    flags: --allow-run helm
+  - name: the settings name those files
+    apps: *charts
+    before:
+      <<: *chart-files
+      wavetank.toml: |
+        charts = [{path = "web", values = ["web/values-prod.yaml"]}, {path = "db", values = ["db/values-prod.yaml"]}]
+    after: {db/values-prod.yaml: {"30005": "30003"}}
+    flags: --allow-run helm

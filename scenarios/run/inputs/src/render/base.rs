@@ -8,11 +8,11 @@ use import::derive::listed;
 
 use super::accounting::{ChangedFile, Side, add_unread, compare_folders, is_silent};
 use super::charts::CHART;
+use super::cluster_notes::{UnusedValues, note_merged_destinations, note_unseen_services, note_unused_values};
 use super::discovery::{Candidate, Discovery, Reading, Tolerance, into_units};
 use super::edited_files::add_edited_files;
 use super::environments::{self, Compared};
 use super::error::RenderError;
-use super::neighbours::note_unseen_services;
 use super::options::Options;
 use super::rendered::Unrendered;
 use super::tree::{Digest, Tree, digest, parent, relative};
@@ -106,6 +106,7 @@ pub fn compare(
 
     after.remove_unlisted(&mut new_candidates, &old_candidates);
     let spare = add_changed_variants([&before, &after], [&mut old_candidates, &mut new_candidates]);
+    let unused_values = list_unused_values(after.tree, &spare);
     let unchanged = remove_unchanged_charts([&mut before, &mut after], [&mut old_candidates, &mut new_candidates]);
     after.tree.installed = options.installed.clone();
     let mut sides = render_sides([&mut before, &mut after], [old_candidates, new_candidates])?;
@@ -137,6 +138,8 @@ pub fn compare(
         environment.after.notes.extend(skipped_charts.clone());
         if options.is_base_the_cluster {
             note_unseen_services(environment, skipped_charts.is_some());
+            note_unused_values(environment, &unused_values);
+            note_merged_destinations(environment);
         }
     }
     if !environments.iter().flat_map(|it| &it.after.unrendered).any(Unrendered::is_rejected) {
@@ -224,6 +227,16 @@ fn add_changed_variants([before, after]: [&Discovery<'_>; 2], [old, new]: [&mut 
         }
     }
     spare
+}
+
+fn list_unused_values(tree: &Tree, spare: &[Spare]) -> Vec<UnusedValues> {
+    let mut unused = Vec::new();
+    for (_, variant) in spare {
+        if let (Some(chart), Some(file)) = (variant.chart_path(), variant.values_file()) {
+            unused.push(UnusedValues { file: tree.shown(file), defaults: tree.shown(&chart.join("values.yaml")) });
+        }
+    }
+    unused
 }
 
 /// Where a file or folder was at the base. For a new one, that is a path without anything.

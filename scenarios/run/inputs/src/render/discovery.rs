@@ -636,6 +636,11 @@ impl Candidate {
         self.chart.as_ref().map(|(path, _)| path.as_path())
     }
 
+    /// The last file of values, if it is a chart that has any.
+    pub fn values_file(&self) -> Option<&Path> {
+        self.chart.as_ref()?.1.values.last().map(PathBuf::as_path)
+    }
+
     /// The files from which these candidates were rendered.
     pub fn sum_usage(rendered: &[Candidate]) -> Usage {
         let mut usage = Usage::default();

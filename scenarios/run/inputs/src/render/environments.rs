@@ -11,7 +11,8 @@ use super::error::RenderError;
 use super::failures;
 use super::instructions::list_uninterpreted;
 use super::linked_units::list_linked;
-use super::neighbours::{Environment, Others};
+use super::neighbours::{Environment, Unchanged};
+use super::path_words::{Choice, PathWords};
 use super::rendered::{Object, Rendered, Unrendered, or};
 use super::shared_objects::{align_refused_copies, describe_kept_copies, list_sharing, merge_copies};
 use super::tree::{Tree, digest};
@@ -77,12 +78,12 @@ impl Unit {
 }
 
 pub(super) fn all(units: Vec<Unit>) -> Vec<(String, Rendered)> {
-    let environments = pack(&paired(Vec::new(), units), &[], None, MAX_ENVIRONMENTS);
+    let environments = pack(&paired(Vec::new(), units), None, MAX_ENVIRONMENTS);
     environments.into_iter().map(|it| (it.name, it.after)).collect()
 }
 
 pub(super) fn first(units: Vec<Unit>) -> Rendered {
-    pack(&paired(Vec::new(), units), &[], None, 1).swap_remove(0).after
+    pack(&paired(Vec::new(), units), None, 1).swap_remove(0).after
 }
 
 /// The environments that a change touches, with the unchanged units that it concerns. Without a change, the first.
@@ -115,8 +116,8 @@ pub(super) fn changed(tree: &mut Tree, before: Vec<Unit>, after: Vec<Unit>, is_w
 
     // A finding must not be among the environments that are left over.
     changed.sort_by_key(|unit| !unit.after.unrendered.iter().any(Unrendered::is_rejected));
-    let others = is_whole_cluster.then_some(Others { units: &others, tree });
-    let mut environments = pack(&changed, &same, others.as_ref(), MAX_ENVIRONMENTS);
+    let unchanged = Unchanged { near: &same, others: is_whole_cluster.then_some(&others), tree };
+    let mut environments = pack(&changed, Some(&unchanged), MAX_ENVIRONMENTS);
     environments.iter_mut().for_each(mark_changes);
     let mut first = environments.remove(0);
     first.after.custom.extend(custom);
@@ -181,26 +182,28 @@ fn overlap(old: &Unit, new: &Unit) -> usize {
 }
 
 /// Environments until each of `wanted` is in one; at least one. Each gets the further units that fit and matter.
-/// With `others`, each is a whole cluster.
-fn pack(wanted: &[Compared], optional: &[Compared], others: Option<&Others<'_>>, maximum: usize) -> Vec<Compared> {
-    let all = Vec::from_iter(wanted.iter().chain(optional).chain(others.iter().flat_map(|others| others.units)));
-    let mut waiting: Vec<&Compared> = wanted.iter().collect();
+fn pack(wanted: &[Compared], unchanged: Option<&Unchanged<'_>>, maximum: usize) -> Vec<Compared> {
+    let all = Vec::from_iter(wanted.iter().chain(unchanged.into_iter().flat_map(Unchanged::list_units)));
+    let words = if unchanged.is_some() { PathWords::of_contradictions(&all) } else { PathWords::default() };
+    let mut groups = group_units(wanted, &words, maximum);
+    // With too many environments, it is better to try each changed unit once than some with all their neighbours.
+    if !groups.left_over.is_empty() {
+        groups = group_units(wanted, &PathWords::default(), maximum);
+    }
     let mut placed: Vec<&Compared> = Vec::new();
     let mut environments = Vec::new();
-    while environments.is_empty() || !waiting.is_empty() && environments.len() < maximum {
-        let mut cluster = Members::default();
-        let new: Vec<&Compared> = waiting.extract_if(.., |unit| cluster.add(unit)).collect();
-        let environment = Environment::of(&new);
+    let mut clusters = groups.clusters.into_iter();
+    while let Some(mut cluster) = clusters.next() {
+        let new = cluster.units.clone();
+        let later = clusters.as_slice().iter().flat_map(|cluster| &cluster.units);
+        let waiting = Vec::from_iter(later.chain(&groups.left_over));
+        let environment = Environment::of(&new, &words);
         let is_near = is_near(&new);
-        let (near, mut far): (Vec<&Compared>, Vec<&Compared>) = placed.iter().partition(|unit| is_near(unit));
-        for unit in near {
+        let (near, far): (Vec<&Compared>, Vec<&Compared>) = placed.iter().partition(|unit| is_near(unit));
+        for unit in near.into_iter().filter(|unit| environment.admits(unit)) {
             cluster.add(unit);
         }
-        let mut placement = environment.add_near(&mut cluster, optional.iter().collect());
-        if let Some(others) = others {
-            far.extend(others.units);
-            environment.add_others(&mut cluster, &mut placement, far, &all, others.tree);
-        }
+        let placement = unchanged.map(|unchanged| environment.add_unchanged(&mut cluster, unchanged, far, &all));
 
         // It is named after a unit that sets it apart.
         let has_rival = |unit: &&&Compared| {
@@ -209,7 +212,9 @@ fn pack(wanted: &[Compared], optional: &[Compared], others: Option<&Others<'_>>,
         };
         let name = new.iter().find(has_rival).or(cluster.units.first()).map(|unit| unit.name.clone());
         let mut joined = cluster.joined(name.unwrap_or_default());
-        placement.add_notes(&mut joined);
+        if let Some(placement) = placement {
+            placement.add_notes(&mut joined);
+        }
         joined.after.notes.extend(describe_kept_copies(&cluster.units));
         environments.push(joined);
         placed.extend(new);
@@ -218,11 +223,37 @@ fn pack(wanted: &[Compared], optional: &[Compared], others: Option<&Others<'_>>,
     let why = RenderError::Unsupported(
         "it defines the same objects as another environment; pass only its path to check it".to_owned(),
     );
-    let left_over = waiting
+    let left_over = groups
+        .left_over
         .iter()
         .map(|it| Unrendered::new(format!("Environment {}", it.name), (&it.name).into(), &why, digest([&it.name])));
     environments[0].after.unrendered.extend(left_over);
     environments
+}
+
+struct Groups<'a> {
+    /// At least one.
+    clusters: Vec<Members<'a>>,
+    left_over: Vec<&'a Compared>,
+}
+
+/// Puts the units that fit each other into one cluster. But `db/dev` and `db/prod` may be equal and still have
+/// different neighbours, so `words` can keep them apart.
+fn group_units<'a>(units: &'a [Compared], words: &PathWords<'_>, maximum: usize) -> Groups<'a> {
+    let mut groups = Groups { clusters: Vec::new(), left_over: units.iter().collect() };
+    while groups.clusters.is_empty() || !groups.left_over.is_empty() && groups.clusters.len() < maximum {
+        let mut cluster = Members::default();
+        let mut choice = Choice::new(words, &[]);
+        for unit in std::mem::take(&mut groups.left_over) {
+            if choice.admits(unit) && cluster.add(unit) {
+                choice.extend(unit);
+            } else {
+                groups.left_over.push(unit);
+            }
+        }
+        groups.clusters.push(cluster);
+    }
+    groups
 }
 
 #[derive(Default)]

@@ -8,7 +8,8 @@
 //! * `command` – any other tool, which the user names; `remote` – what `wavetank fetch` has to download.
 //! * `delivery`, with `flux`, `variables`, `argo` and `application_set` – replaces their objects by what they deploy.
 //! * `environments` – which units share a cluster, before and after a change; `base` – the files before it.
-//! * `linked_units` and `neighbours` – the unchanged units that the cluster of a change gets.
+//! * `linked_units`, `neighbours` and `path_words` – the unchanged units that the cluster of a change gets.
+//! * `cluster_notes` – what that cluster lacks or mixes.
 //! * `error`, with `helm_failure` – whether the real tool would fail too; `failures` – whether a change is at fault.
 //! * `refusals`, with `projects` – what Flux and Argo CD can build, and refuse to apply.
 //! * `definitions`, with `known_fields` – the custom resources of a change, with the definitions that they must fit.
@@ -22,6 +23,7 @@ mod application_set;
 mod argo;
 mod base;
 mod charts;
+mod cluster_notes;
 mod command;
 mod credentials;
 mod definitions;
@@ -43,6 +45,7 @@ mod linked_units;
 mod neighbours;
 mod options;
 mod parsed;
+mod path_words;
 mod pinning;
 mod plain;
 mod projects;

@@ -11,23 +11,28 @@ use references::Manifest;
 use serde_json::Value;
 
 use super::environments::{Compared, Members, definitions, objects};
+use super::path_words::{Choice, PathWords, split_name};
 use super::release::Deployer;
 use super::relevance::is_irrelevant;
 use super::rendered::Rendered;
 use super::tree::{Tree, relative};
 
-/// The unchanged units that share no namespace or reference with a change.
-pub(super) struct Others<'a> {
-    pub units: &'a [Compared],
+/// The units that a change leaves as they are.
+pub(super) struct Unchanged<'a> {
+    /// Those that share a namespace or a reference with the change.
+    pub near: &'a [Compared],
+    /// The rest, or `None` if a saved cluster supplies the rest.
+    pub others: Option<&'a [Compared]>,
     pub tree: &'a Tree,
 }
 
 /// The units that a cluster is made for.
-#[derive(Default)]
 pub(super) struct Environment<'a> {
     units: &'a [&'a Compared],
     /// The words in their names: `apps`, `web`, `prod`.
     words: BTreeSet<&'a str>,
+    /// Those of the words that name an environment: `prod`.
+    choice: Choice<'a>,
     destinations: BTreeSet<&'a str>,
     /// Their objects of Flux and Argo CD before the change.
     instructions: BTreeMap<[&'a str; 4], &'a Value>,
@@ -40,6 +45,8 @@ pub(super) struct Environment<'a> {
 enum Sign {
     OtherDestination,
     OtherEnvironment,
+    /// The unit would suit the change, but another environment of the unchanged units came first.
+    Untried,
     SameNodePort,
     NotDeployed,
 }
@@ -50,9 +57,22 @@ pub(super) struct Placement<'a> {
     apart: BTreeMap<Sign, Vec<&'a Compared>>,
 }
 
+impl<'a> Unchanged<'a> {
+    pub fn list_units(&self) -> impl Iterator<Item = &'a Compared> {
+        self.near.iter().chain(self.others.into_iter().flatten())
+    }
+}
+
 impl<'a> Environment<'a> {
-    pub fn of(units: &'a [&'a Compared]) -> Self {
-        let mut environment = Environment { units, ..Environment::default() };
+    pub fn of(units: &'a [&'a Compared], known: &'a PathWords<'a>) -> Self {
+        let mut environment = Environment {
+            units,
+            words: BTreeSet::new(),
+            choice: Choice::new(known, units),
+            destinations: BTreeSet::new(),
+            instructions: BTreeMap::new(),
+            sizes: BTreeMap::new(),
+        };
         for unit in units {
             environment.words.extend(split_name(unit));
             environment.destinations.extend(list_destinations(unit));
@@ -67,25 +87,52 @@ impl<'a> Environment<'a> {
         environment
     }
 
-    /// Adds the unchanged units that share a namespace or a reference with the change. An equal copy for another
-    /// cluster must stay out, or its objects would hide those that the change adds or deletes.
-    pub fn add_near<'u>(&self, cluster: &mut Members<'u>, mut units: Vec<&'u Compared>) -> Placement<'u> {
+    /// False if the unit's path names another environment.
+    pub fn admits(&self, unit: &Compared) -> bool {
+        self.choice.admits(unit)
+    }
+
+    /// Adds the units that show no sign of being meant for another cluster. `far` are changed units of other namespaces
+    /// that an earlier cluster has, and `all` are all units.
+    pub fn add_unchanged<'u>(
+        &self,
+        cluster: &mut Members<'u>,
+        unchanged: &Unchanged<'u>,
+        mut far: Vec<&'u Compared>,
+        all: &[&Compared],
+    ) -> Placement<'u> {
+        let mut placement = self.add_near(cluster, unchanged);
+        if let Some(others) = unchanged.others {
+            far.extend(others);
+            self.add_others(cluster, &mut placement, far, all, unchanged.tree);
+        }
+        placement
+    }
+
+    /// An equal copy for another cluster must stay out, or it would hide the objects that the change adds or deletes.
+    fn add_near<'u>(&self, cluster: &mut Members<'u>, unchanged: &Unchanged<'u>) -> Placement<'u> {
         let mut placement = Placement::default();
+        let own = self.gather_units();
+        let copies_of_deleted = self.list_copies_of_deleted(unchanged);
+        let mut units = Vec::from_iter(unchanged.near);
         self.sort_by_likeness(&mut units);
         for unit in units {
             // Two releases can have the same objects in one cluster, and their tool decides what happens.
             let has_release = objects(unit).any(|object| !object.origin.release.name.is_empty());
+            let is_copy = self.is_copy(unit) || copies_of_deleted.contains(unit.name.as_str());
             if self.has_destination_of(unit) == Some(false) {
                 placement.leave_out(unit, Sign::OtherDestination);
-            } else if self.has_other_instruction(unit) || self.is_copy(unit) && !has_release || !cluster.add(unit) {
+            } else if self.has_other_instruction(unit) || is_copy && !has_release {
                 placement.leave_out(unit, Sign::OtherEnvironment);
+            } else if !cluster.add(unit) {
+                let would_suit = !self.units.is_empty() && own.fits(unit) && self.admits(unit);
+                placement.leave_out(unit, if would_suit { Sign::Untried } else { Sign::OtherEnvironment });
             }
         }
         placement
     }
 
-    /// Adds those `candidates` to the cluster that show no sign of being meant for another. `all` are all units.
-    pub fn add_others<'u>(
+    fn add_others<'u>(
         &self,
         cluster: &mut Members<'u>,
         placement: &mut Placement<'u>,
@@ -96,29 +143,63 @@ impl<'a> Environment<'a> {
         self.sort_by_likeness(&mut candidates);
         let rivals = self.list_rivals(all);
         let rival_names = BTreeSet::from_iter(rivals.iter().map(|unit| &unit.name));
-        let mut rival_words = list_words_of_later_environments(&candidates);
-        rival_words.extend(rivals.iter().flat_map(|unit| split_name(unit)));
+        let mut rival_words = BTreeSet::from_iter(rivals.iter().flat_map(|unit| split_name(unit)));
         rival_words.retain(|word| !self.words.contains(word));
         let needs_tool = self.units.iter().all(|unit| is_deployed_by_tool(unit));
         let mut held_ports = BTreeSet::from_iter(cluster.units.iter().flat_map(|unit| list_node_ports(&unit.before)));
+        let mut choice = self.choice.clone();
+        for unit in &cluster.units {
+            choice.extend(unit);
+        }
 
         for unit in candidates {
             let ports = list_node_ports(&unit.before);
+            let is_rival = rival_names.contains(&unit.name) || !split_name(unit).is_disjoint(&rival_words);
             if self.has_destination_of(unit) == Some(false) {
                 placement.leave_out(unit, Sign::OtherDestination);
-            } else if rival_names.contains(&unit.name) || !split_name(unit).is_disjoint(&rival_words) {
+            } else if is_rival || !self.admits(unit) {
                 placement.leave_out(unit, Sign::OtherEnvironment);
             } else if is_sample(tree, unit) || needs_tool && !is_deployed_by_tool(unit) {
                 placement.leave_out(unit, Sign::NotDeployed);
+            } else if !choice.admits(unit) || !cluster.fits(unit) {
+                placement.leave_out(unit, Sign::Untried);
             } else if !ports.is_disjoint(&held_ports) {
                 placement.leave_out(unit, Sign::SameNodePort);
-            } else if cluster.add(unit) {
+            } else {
+                assert!(cluster.add(unit), "the unit fits");
+                choice.extend(unit);
                 placement.together.push(unit);
                 held_ports.extend(ports);
-            } else {
-                placement.leave_out(unit, Sign::OtherEnvironment);
             }
         }
+    }
+
+    /// `staging/db`, if the change deletes `prod/db` and there are `prod/web` and `staging/web`. Without such a pair,
+    /// the copy may be what replaces the deleted folder.
+    fn list_copies_of_deleted<'u>(&self, unchanged: &Unchanged<'u>) -> BTreeSet<&'u str> {
+        let deleted = Vec::from_iter(self.units.iter().copied().filter(|unit| unit.after.objects.is_empty()));
+        let removed = BTreeSet::from_iter(deleted.iter().flat_map(|unit| definitions(&unit.before).into_keys()));
+        if removed.is_empty() {
+            return BTreeSet::new();
+        }
+
+        let words = PathWords::of_copies(&Vec::from_iter(unchanged.list_units()));
+        let choice = Choice::new(&words, &deleted);
+        let mut copies = BTreeSet::new();
+        for unit in unchanged.near {
+            if !choice.admits(unit) && definitions(&unit.after).keys().any(|identity| removed.contains(identity)) {
+                copies.insert(unit.name.as_str());
+            }
+        }
+        copies
+    }
+
+    fn gather_units(&self) -> Members<'a> {
+        let mut own = Members::default();
+        for unit in self.units {
+            own.add(unit);
+        }
+        own
     }
 
     /// Of two units that contradict each other, the cluster gets the first. So `db/prod` must come before `db/dev`
@@ -148,10 +229,7 @@ impl<'a> Environment<'a> {
 
     /// The other environments of these units, such as `web/staging` for `web/prod`.
     fn list_rivals<'u>(&self, all: &[&'u Compared]) -> Vec<&'u Compared> {
-        let mut own = Members::default();
-        for unit in self.units {
-            own.add(unit);
-        }
+        let own = self.gather_units();
         let is_rival = |unit: &&Compared| {
             let is_copy_elsewhere = self.is_copy(unit) && self.has_destination_of(unit) != Some(true);
             is_copy_elsewhere || self.has_other_instruction(unit) || !own.fits(unit)
@@ -184,78 +262,48 @@ impl<'a> Placement<'a> {
 
         for (sign, units) in &self.apart {
             let names = name_units(units).expect("a sign is entered with its first unit");
-            let note = format!("left out, because {}: {names}", sign.describe());
-            environment.before.note(note.clone());
+            let note = sign.describe(&names);
+            if *sign != Sign::Untried {
+                environment.before.note(note.clone());
+            }
             environment.after.note(note);
         }
         let holders = Vec::from_iter(self.apart.values().flatten().copied().filter(has_new_port));
         if let Some(names) = name_units(&holders) {
             environment.after.note(format!(
-                "{names} already has a node port that the change asks for, but is assumed to be for another cluster"
+                "{names} already has a node port that the change asks for, but is assumed not to be in this cluster"
             ));
         }
     }
 }
 
 impl Sign {
-    fn describe(self) -> &'static str {
-        match self {
+    fn describe(self, names: &str) -> String {
+        let reason = match self {
             Sign::OtherDestination => "the destination in Argo CD is another cluster",
             Sign::OtherEnvironment => "this seems to be another environment",
             Sign::SameNodePort => "it had the same node port as another folder before the change",
             Sign::NotDeployed => "this does not seem to be deployed",
-        }
-    }
-}
-
-/// Says that a new node port was not compared with all Services. `has_skipped_charts`: unchanged charts are left out.
-pub(super) fn note_unseen_services(environment: &mut Compared, has_skipped_charts: bool) {
-    let Some(ports) = listed(list_new_node_ports(environment).iter().map(i64::to_string)) else { return };
-    let unrendered = environment.after.unrendered.iter().filter(|missing| missing.may_have_pods);
-    let mut unseen = Vec::from_iter(unrendered.map(|missing| missing.what.clone()));
-    unseen.dedup();
-    if has_skipped_charts {
-        unseen.insert(0, "the unchanged charts (--every-workload renders them)".to_owned());
-    }
-    if let Some(names) = listed(unseen) {
-        environment.after.note(format!("node port {ports} is assumed to be free in what is not rendered: {names}"));
-    }
-}
-
-/// `staging`, if `staging/db` contradicts `prod/db` and comes later in `units`.
-fn list_words_of_later_environments<'a>(units: &[&'a Compared]) -> BTreeSet<&'a str> {
-    let mut first = Members::default();
-    let mut words = BTreeSet::new();
-    let mut contested = BTreeSet::new();
-    for unit in units {
-        if !first.add(unit) {
-            words.extend(split_name(unit));
-            contested.extend(definitions(&unit.after).into_keys());
-        }
-    }
-    for unit in first.units {
-        if definitions(&unit.after).keys().any(|identity| contested.contains(identity)) {
-            for word in split_name(unit) {
-                words.remove(word);
+            Sign::Untried => {
+                return format!(
+                    "the change is tried with only one environment of the unchanged folders; to try it with {names}, \
+                     pass only the folders of that cluster"
+                );
             }
-        }
+        };
+        format!("left out, because {reason}: {names}")
     }
-    words
 }
 
 fn name_units(units: &[&Compared]) -> Option<String> {
     listed(units.iter().map(|unit| unit.name.clone()))
 }
 
-fn split_name(unit: &Compared) -> BTreeSet<&str> {
-    unit.name.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty()).collect()
-}
-
 fn list_node_ports(side: &Rendered) -> BTreeSet<i64> {
     side.objects.iter().flat_map(|object| Manifest(&object.value).list_node_ports()).collect()
 }
 
-fn list_new_node_ports(unit: &Compared) -> BTreeSet<i64> {
+pub(super) fn list_new_node_ports(unit: &Compared) -> BTreeSet<i64> {
     let count = |side: &Rendered| {
         let mut holders = BTreeMap::<i64, usize>::new();
         for port in side.objects.iter().flat_map(|object| Manifest(&object.value).list_node_ports()) {
@@ -274,7 +322,7 @@ fn list_workloads(unit: &Compared) -> BTreeSet<[&str; 2]> {
 }
 
 /// The clusters that Argo CD deploys the unit to.
-fn list_destinations(unit: &Compared) -> BTreeSet<&str> {
+pub(super) fn list_destinations(unit: &Compared) -> BTreeSet<&str> {
     let releases = objects(unit).map(|object| &object.origin.release);
     releases.filter(|release| release.deployer == Deployer::ArgoCd).map(|release| release.cluster.as_str()).collect()
 }
