@@ -163,6 +163,18 @@ together:
     apps: {web/dev/all.yaml: [web, shop], web/prod/all.yaml: [web, shop], db/all.yaml: [db, shop]}
     before: {web/prod/all.yaml: *larger}
     after: {db/all.yaml: *larger}
+  - name: only another part of the change names an environment
+    apps: &shared-db {web/dev/all.yaml: [web, shop], web/prod/all.yaml: [web, shop], db/all.yaml: [db, data]}
+    before: {web/prod/all.yaml: *calls-db}
+    after: {db/all.yaml: *renamed, web/dev/all.yaml: *larger}
+  - name: the same with a namespace for each environment
+    apps: {web/dev/all.yaml: [web, dev], web/prod/all.yaml: [web, prod], db/all.yaml: [db, data]}
+    before: {web/prod/all.yaml: *calls-db}
+    after: {db/all.yaml: *renamed, web/dev/all.yaml: *larger}
+  - name: the other parts of the change name each environment
+    apps: *shared-db
+    before: {web/prod/all.yaml: *calls-db}
+    after: {db/all.yaml: *renamed, web/dev/all.yaml: *larger, web/prod/all.yaml: *larger}
   - name: an environment has regions
     apps: {web/dev-eu/all.yaml: [web, shop], web/prod-eu/all.yaml: [web, shop], web/prod-us/all.yaml: [web, shop], db/prod/all.yaml: [db, data], cache/eu/all.yaml: [cache, cache]}
     before: {web/prod-us/all.yaml: *larger, cache/eu/all.yaml: *port-1}

@@ -192,6 +192,8 @@ fn pack(wanted: &[Compared], unchanged: Option<&Unchanged<'_>>, maximum: usize) 
     }
     let mut placed: Vec<&Compared> = Vec::new();
     let mut environments = Vec::new();
+    let mut placements = Vec::new();
+    let mut tried = BTreeSet::new();
     let mut clusters = groups.clusters.into_iter();
     while let Some(mut cluster) = clusters.next() {
         let new = cluster.units.clone();
@@ -203,7 +205,8 @@ fn pack(wanted: &[Compared], unchanged: Option<&Unchanged<'_>>, maximum: usize) 
         for unit in near.into_iter().filter(|unit| environment.admits(unit)) {
             cluster.add(unit);
         }
-        let placement = unchanged.map(|unchanged| environment.add_unchanged(&mut cluster, unchanged, far, &all));
+        placements.extend(unchanged.map(|unchanged| environment.add_unchanged(&mut cluster, unchanged, far, &all)));
+        tried.extend(cluster.units.iter().map(|unit| unit.name.as_str()));
 
         // It is named after a unit that sets it apart.
         let has_rival = |unit: &&&Compared| {
@@ -212,12 +215,12 @@ fn pack(wanted: &[Compared], unchanged: Option<&Unchanged<'_>>, maximum: usize) 
         };
         let name = new.iter().find(has_rival).or(cluster.units.first()).map(|unit| unit.name.clone());
         let mut joined = cluster.joined(name.unwrap_or_default());
-        if let Some(placement) = placement {
-            placement.add_notes(&mut joined);
-        }
         joined.after.notes.extend(describe_kept_copies(&cluster.units));
         environments.push(joined);
         placed.extend(new);
+    }
+    for (placement, environment) in placements.into_iter().zip(&mut environments) {
+        placement.add_notes(environment, &tried);
     }
 
     let why = RenderError::Unsupported(

@@ -55,6 +55,8 @@ enum Sign {
 pub(super) struct Placement<'a> {
     together: Vec<&'a Compared>,
     apart: BTreeMap<Sign, Vec<&'a Compared>>,
+    /// The names of the units of other environments that a part of the change may reach all the same.
+    reached: BTreeSet<&'a str>,
 }
 
 impl<'a> Unchanged<'a> {
@@ -172,6 +174,32 @@ impl<'a> Environment<'a> {
                 held_ports.extend(ports);
             }
         }
+
+        let shared = self.gather_shared_units(&rivals);
+        if !shared.units.is_empty() {
+            let apart = placement.apart.get(&Sign::OtherEnvironment).into_iter().flatten();
+            placement.reached = apart.filter(|unit| shared.fits(unit)).map(|unit| unit.name.as_str()).collect();
+        }
+    }
+
+    /// `shared/db`, if the change is also in `dev/web`. Only the second is a reason to leave out `prod/web`.
+    fn gather_shared_units(&self, rivals: &[&Compared]) -> Members<'a> {
+        let own_names = BTreeSet::from_iter(self.units.iter().map(|unit| &unit.name));
+        let rivals = Vec::from_iter(rivals.iter().filter(|unit| !own_names.contains(&unit.name)));
+        let rival_workloads = BTreeSet::from_iter(rivals.iter().flat_map(|unit| list_workloads(unit)));
+        let rival_words = BTreeSet::from_iter(rivals.iter().flat_map(|unit| split_name(unit)));
+        let mut deciding_words = self.choice.list_words();
+        for unit in self.units.iter().filter(|unit| !list_workloads(unit).is_disjoint(&rival_workloads)) {
+            deciding_words.extend(split_name(unit).into_iter().filter(|word| !rival_words.contains(word)));
+        }
+
+        let mut shared = Members::default();
+        for unit in self.units {
+            if !deciding_words.is_empty() && split_name(unit).is_disjoint(&deciding_words) {
+                shared.add(unit);
+            }
+        }
+        shared
     }
 
     /// `staging/db`, if the change deletes `prod/db` and there are `prod/web` and `staging/web`. Without such a pair,
@@ -243,8 +271,17 @@ impl<'a> Placement<'a> {
         self.apart.entry(sign).or_default().push(unit);
     }
 
+    /// `tried` has the names of the units in all clusters of the change.
+    fn mark_untried(&mut self, tried: &BTreeSet<&str>) {
+        for unit in self.apart.remove(&Sign::OtherEnvironment).into_iter().flatten() {
+            let is_untried = self.reached.contains(unit.name.as_str()) && !tried.contains(unit.name.as_str());
+            self.leave_out(unit, if is_untried { Sign::Untried } else { Sign::OtherEnvironment });
+        }
+    }
+
     /// Both sides get a note that is only a detail. The first screen of a report has those that only the change gets.
-    pub fn add_notes(&self, environment: &mut Compared) {
+    pub fn add_notes(mut self, environment: &mut Compared, tried: &BTreeSet<&str>) {
+        self.mark_untried(tried);
         let new_ports = list_new_node_ports(environment);
         let has_new_port = |unit: &&Compared| !list_node_ports(&unit.after).is_disjoint(&new_ports);
 

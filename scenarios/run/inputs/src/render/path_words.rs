@@ -98,6 +98,10 @@ impl<'a> Choice<'a> {
         !self.list_new_words(unit).iter().any(is_excluded)
     }
 
+    pub fn list_words(&self) -> BTreeSet<&'a str> {
+        self.words.clone()
+    }
+
     /// Takes over the words of a unit that has joined the cluster, unless they name another environment.
     pub fn extend(&mut self, unit: &Compared) {
         if self.admits(unit) {
