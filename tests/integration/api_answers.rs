@@ -76,7 +76,7 @@ fn errors_are_answered_as_the_real_cluster_answers_them() {
         let mut outcomes = lines.map(|line| step(&mut session, line));
         let set = outcomes.all(|outcome| outcome.is_some_and(|exit| exit.code == 0));
         let command = case["command"].as_str().unwrap_or_default();
-        let Some(exit) = Some(command).filter(|_| set).and_then(|command| step(&mut session, command)) else {
+        let Some(exit) = set.then_some(command).and_then(|command| step(&mut session, command)) else {
             left_out += 1;
             continue;
         };

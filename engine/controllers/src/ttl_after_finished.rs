@@ -25,7 +25,7 @@ pub struct TtlAfterFinishedController;
 fn due(job: &Resource<Job>) -> Option<Instant> {
     let seconds = u64::try_from(job.api.spec.as_ref()?.ttl_seconds_after_finished?).unwrap_or(0);
     let ended = job::end(job)?.last_transition_time.as_ref().map(moment::instant)?;
-    Some(ended + Duration::from_secs(seconds)).filter(|_| !job.meta.deleting())
+    (!job.meta.deleting()).then_some(ended + Duration::from_secs(seconds))
 }
 
 impl Controller for TtlAfterFinishedController {

@@ -35,13 +35,13 @@ fn sha1(data: &[u8]) -> [u32; 5] {
     let bits = (data.len() as u64 * 8).to_be_bytes();
     let end = padded.len() - 8;
     padded[end..].copy_from_slice(&bits);
-    padded.chunks_exact(64).fold([0x6745_2301, 0xefcd_ab89, 0x98ba_dcfe, 0x1032_5476, 0xc3d2_e1f0], round)
+    padded.as_chunks().0.iter().fold([0x6745_2301, 0xefcd_ab89, 0x98ba_dcfe, 0x1032_5476, 0xc3d2_e1f0], round)
 }
 
-fn round(state: [u32; 5], block: &[u8]) -> [u32; 5] {
+fn round(state: [u32; 5], block: &[u8; 64]) -> [u32; 5] {
     let mut words = [0u32; 80];
-    for (word, bytes) in words.iter_mut().zip(block.chunks_exact(4)) {
-        *word = bytes.iter().fold(0, |word, byte| word << 8 | u32::from(*byte));
+    for (word, bytes) in words.iter_mut().zip(block.as_chunks().0) {
+        *word = u32::from_be_bytes(*bytes);
     }
     for i in 16..80 {
         words[i] = (words[i - 3] ^ words[i - 8] ^ words[i - 14] ^ words[i - 16]).rotate_left(1);

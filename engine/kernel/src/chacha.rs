@@ -59,8 +59,8 @@ impl ChaCha8 {
 
 fn start_generator(key: [u64; 4], stream: u64) -> ChaCha8Rng {
     let mut seed = [0; 32];
-    for (bytes, word) in seed.chunks_exact_mut(8).zip(key) {
-        bytes.copy_from_slice(&word.to_le_bytes());
+    for (bytes, word) in seed.as_chunks_mut().0.iter_mut().zip(key) {
+        *bytes = word.to_le_bytes();
     }
 
     let mut generator = ChaCha8Rng::from_seed(seed);
@@ -82,8 +82,8 @@ fn compute_first_block(key: [u64; 4], stream: u64) -> [u32; BLOCK_WORDS] {
     }
 
     let mut block = [0; BLOCK_WORDS];
-    for (words, (row, start)) in block.chunks_exact_mut(4).zip(rows.iter().zip(&start)) {
-        words.copy_from_slice(&(*row + *start).to_array());
+    for (words, (row, start)) in block.as_chunks_mut().0.iter_mut().zip(rows.iter().zip(&start)) {
+        *words = (*row + *start).to_array();
     }
     block
 }

@@ -71,7 +71,7 @@ impl PodWorker {
         let init = n < self.init_containers.len();
         let sidecar = self.locate(n).1.sidecar;
         let timing = &ctx.setup.profile.kubelet;
-        let images = Some(&ctx.setup.kubelet.images).filter(|_| ctx.setup.kubelet.image_programs);
+        let images = ctx.setup.kubelet.image_programs.then_some(&ctx.setup.kubelet.images);
         let program = if self.is_trusted(n, ctx.setup) { self.trusted_program(n) } else { self.program(n, images) };
         let program = match program {
             Program::Forever if init && !sidecar && self.is_seen_as_other(n, ctx) => Program::Unknown,

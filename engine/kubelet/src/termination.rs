@@ -45,7 +45,7 @@ impl PodWorker {
         }
         if !self.containers().any(Container::runs) {
             self.syncs.wait_for(Step::StopSandbox);
-            let latency = Some(&ctx.setup.profile.kubelet.sandbox_stop).filter(|_| self.sandbox);
+            let latency = self.sandbox.then_some(&ctx.setup.profile.kubelet.sandbox_stop);
             let wait = latency.map_or(Duration::ZERO, |latency| ctx.draw(latency, "sandbox-stop", self.pod(), 0));
             ctx.after(wait, self.uid, PodEvent::Stopped);
         }

@@ -146,7 +146,7 @@ impl World {
             MetricsEvent::Query { server: from, id, which, .. } => server.answer(from, id, &which, &self.setup, out),
             MetricsEvent::Usage { server: from, id, which } => {
                 let (pods, have_demands) = server.read_usage(&which, &self.setup);
-                unchecked = Some(which).filter(|_| !have_demands);
+                unchecked = (!have_demands).then_some(which);
                 let answer = ApiServerEvent::Usage { id, pods };
                 out.send(Endpoint::ApiServer(from), Duration::ZERO, Event::ApiServer(from, answer));
             }

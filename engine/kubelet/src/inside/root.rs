@@ -63,7 +63,7 @@ impl PodWorker {
 
     fn mount_shared_memory(&mut self, files: &mut Files) {
         let mut tree = Tree::with_root(Node { mode: 0o1777, ..Node::directory() });
-        tree.limit = Some(SHARED_MEMORY_SIZE).filter(|_| self.pod().spec.api.host_ipc != Some(true));
+        tree.limit = (self.pod().spec.api.host_ipc != Some(true)).then_some(SHARED_MEMORY_SIZE);
         let mut tree = Arc::new(tree);
         // Sharing a volume costs time at each turn.
         if self.containers().nth(1).is_some() {

@@ -136,7 +136,7 @@ impl PodWorker {
         let end = inside.stopped_at.map_or(now, |at| at.max(now));
         let is_assumed = (is_stuck || is_discarded) && std::mem::take(&mut inside.decides);
         program.is_assumed |= is_assumed || is_discarded;
-        program.inside = Some(inside).filter(|_| !is_discarded);
+        program.inside = (!is_discarded).then_some(inside);
         if is_assumed {
             self.plan_predicted_end(n, ctx);
         } else if is_discarded {

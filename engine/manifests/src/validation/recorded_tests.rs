@@ -258,17 +258,15 @@ fn answer(case: &Value) -> Option<Answer> {
         });
     }
     let kind = Kind::from_plural(segments.get(segments.len().checked_sub(2)?)?)?;
-    let first = match setup.first() {
-        Some(command) => deployment(command)
-            .or_else(|| {
-                documents(case["files"]["setup.yaml"].as_str()?).into_iter().find(|value| value["kind"] == kind.name())
-            })
-            .or_else(|| {
-                let name = command.strip_prefix("kubectl create namespace ")?;
-                Some(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}))
-            })?,
-        None => return None,
-    };
+    let first_command = setup.first()?;
+    let first = deployment(first_command)
+        .or_else(|| {
+            documents(case["files"]["setup.yaml"].as_str()?).into_iter().find(|value| value["kind"] == kind.name())
+        })
+        .or_else(|| {
+            let name = first_command.strip_prefix("kubectl create namespace ")?;
+            Some(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}))
+        })?;
     let old = answer_to_create(kind, true, &first).expect("the setup");
     let before = old.to_json();
     let new = if let Some((_, patch)) = command.split_once(" -p '") {

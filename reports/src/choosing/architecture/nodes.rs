@@ -90,13 +90,13 @@ pub(super) fn pods(pen: &mut Pen<'_>, frame: &Frame<'_>, room: Rect, home: Home)
     if columns <= (room.width / 146).max(1) {
         for (place, (key, state)) in (0..).zip(group.pods.values()) {
             let rect = room.cell(place % rows * columns + place / rows, (columns, rows), GAP);
-            chip(pen, rect, key, Some(*state).filter(|_| !is_off), subject == Some(key));
+            chip(pen, rect, key, (!is_off).then_some(*state), subject == Some(key));
         }
         return;
     }
     let first = room.cell(0, (1, rows), GAP);
     match subject.and_then(|key| Some((key, frame.cluster.pod(key).filter(|pod| pod.home == home)?))) {
-        Some((key, pod)) => chip(pen, first, key, Some(pod.state).filter(|_| !is_off), true),
+        Some((key, pod)) => chip(pen, first, key, (!is_off).then_some(pod.state), true),
         None => pen.write(
             first.grown(-3),
             Style::PLAIN.painted(Paint::Muted),
@@ -111,7 +111,7 @@ pub(super) fn pods(pen: &mut Pen<'_>, frame: &Frame<'_>, room: Rect, home: Home)
     }
     for (place, (_, state)) in (0..).zip(group.pods.values()) {
         let center = (rest.x + place % across * DOTS + DOT / 2, rest.y + place / across * DOTS + DOT / 2);
-        dot(pen, center, Some(*state).filter(|_| !is_off));
+        dot(pen, center, (!is_off).then_some(*state));
     }
 }
 

@@ -285,7 +285,7 @@ impl<'a, W: Write> Perfetto<'a, W> {
         self.event(Event { args: with.into_iter().collect(), ..event("E", open.track, at, &open.name) })?;
         self.release(open.track, &open.group);
         // No arrow can begin in a span without length.
-        Ok(Some(open.track).filter(|_| open.start < at))
+        Ok((open.start < at).then_some(open.track))
     }
 
     /// A free thread of a group, which it takes.

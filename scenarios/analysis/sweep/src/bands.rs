@@ -78,8 +78,8 @@ impl Bands {
                 line.changes().map(|(instant, value)| (instant.div_ceil(factor) as usize, value)).collect();
             for (place, (from, value)) in changes.iter().enumerate() {
                 let until = changes.get(place + 1).map_or(last + 1, |next| next.0);
-                for instant in *from..until.min(last + 1) {
-                    *quantity.instants[instant].entry(Sorted(*value)).or_default() += 1;
+                for counts in quantity.instants.iter_mut().take(until.min(last + 1)).skip(*from) {
+                    *counts.entry(Sorted(*value)).or_default() += 1;
                 }
             }
         }

@@ -105,7 +105,7 @@ pub(crate) fn list_call(session: &Session, resource: &Resource, selection: &Sele
         label_selector: selection.label_selector.clone(),
         field_selector: selection.field_selector.clone(),
         limit: Some(CHUNK),
-        ..resource.call(ApiVerb::List, Some(namespace).filter(|_| !selection.all_namespaces))
+        ..resource.call(ApiVerb::List, (!selection.all_namespaces).then_some(namespace))
     }
 }
 
@@ -206,7 +206,7 @@ fn fetch(session: &mut Session, target: &Target, selection: &Selection) -> Step<
         Some(name) => {
             let namespace = session.globals.namespace().to_string();
             let object = session.get_info(&target.resource, Some(&namespace), name)?;
-            let namespace = Some(namespace).filter(|_| target.resource.namespaced);
+            let namespace = target.resource.namespaced.then_some(namespace);
             Ok(vec![Info { namespace, ..Info::of(target.resource, object.clone(), "") }])
         }
         None => {

@@ -221,7 +221,7 @@ fn targets(session: &mut Session, args: &Args, selection: &Selection) -> Step<(V
             }
             continue;
         };
-        let namespace = Some(session.globals.namespace().to_string()).filter(|_| resource.namespaced);
+        let namespace = resource.namespaced.then_some(session.globals.namespace().to_string());
         infos.push(Info { resource, namespace, name, object: Value::Null, source: String::new() });
     }
     Ok((infos, failures))

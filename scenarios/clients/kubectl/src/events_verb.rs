@@ -42,7 +42,7 @@ pub(crate) fn events(session: &mut Session, args: &Args) -> Step<()> {
     let call = ApiCall {
         field_selector: field_selector(args, &session.discovered)?,
         limit: Some(CHUNK),
-        ..Resource::EVENTS.call(ApiVerb::List, Some(place.as_str()).filter(|_| !all))
+        ..Resource::EVENTS.call(ApiVerb::List, (!all).then_some(place.as_str()))
     };
     let mut columns = Columns::default();
     if args.bool("watch") {

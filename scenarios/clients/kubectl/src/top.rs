@@ -59,7 +59,7 @@ pub(crate) fn pods(session: &mut Session, args: &Args) -> Step<()> {
     let wanted = check(args)?;
     let all = args.bool("all-namespaces");
     let place = session.globals.namespace().to_string();
-    let items = metrics(session, args, "pods", Some(place.as_str()).filter(|_| !all))?;
+    let items = metrics(session, args, "pods", (!all).then_some(place.as_str()))?;
     if let Some(pod) = wanted
         && items.is_empty()
     {

@@ -219,8 +219,8 @@ impl Revision {
         let asked = ["check-attr", "-z", "--stdin", "filter", "working-tree-encoding"];
         let attributes = String::from_utf8_lossy(&run_git(root, &asked, names.as_bytes())?).into_owned();
         let rows = Vec::from_iter(attributes.split_terminator('\0'));
-        let is_set = |row: &&[&str]| !["unspecified", "unset"].contains(&row[2]);
-        let filtered = BTreeSet::from_iter(rows.chunks_exact(3).filter(is_set).map(|row| Path::new(row[0])));
+        let is_set = |row: &&[&str; 3]| !["unspecified", "unset"].contains(&row[2]);
+        let filtered = BTreeSet::from_iter(rows.as_chunks().0.iter().filter(is_set).map(|row| Path::new(row[0])));
 
         for path in paths {
             let blob = self.blobs.get_mut(path).expect("only such paths were asked for");

@@ -94,7 +94,7 @@ impl SecretMask {
     }
 
     fn add_pieces(&mut self, spelling: &[u8]) {
-        for piece in spelling.chunks_exact(PIECE) {
+        for piece in spelling.as_chunks::<PIECE>().0 {
             self.pieces.insert(piece);
         }
         self.pieces.insert(&spelling[spelling.len().saturating_sub(PIECE)..]);

@@ -94,7 +94,7 @@ impl ClusterOptions {
             let cluster = Arc::new(origin.render(&options, named.change)?);
             let upgrading = options.changing(&cluster);
             let with_cluster = |(name, after)| {
-                let after = Some(after).filter(|_| has_commands || !named.change.is_empty());
+                let after = (has_commands || !named.change.is_empty()).then_some(after);
                 Environment { name, cluster: cluster.clone(), before: None, after }
             };
             let changes = match has_commands {

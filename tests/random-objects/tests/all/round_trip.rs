@@ -59,7 +59,7 @@ fn written(server: &mut Server, resource: &Resource, field: &Field, object: &Val
         name: name.clone().filter(|_| verb != ApiVerb::Create),
         subresource: subresource.map(str::to_owned),
         body,
-        ..resource.call(verb, Some(NAMESPACE).filter(|_| resource.namespaced))
+        ..resource.call(verb, resource.namespaced.then_some(NAMESPACE))
     };
     let mut sent = object.clone();
     let status = sent.as_object_mut().and_then(|fields| fields.remove("status"));

@@ -28,7 +28,7 @@ impl One {
             name: Some("one".to_owned()),
             subresource: Some(subresource.to_owned()).filter(|name| !name.is_empty()),
             body: Some(body).filter(|body| !body.is_null()),
-            ..resource.call(verb, Some(NAMESPACE).filter(|_| resource.namespaced))
+            ..resource.call(verb, resource.namespaced.then_some(NAMESPACE))
         }
     }
 

@@ -124,7 +124,7 @@ impl Xxd {
             let line = if self.plain { line } else { line.split_once(": ").map_or("", |(_, rest)| rest) };
             let end = if self.plain { line.len() } else { line.find("  ").unwrap_or(line.len()) };
             let digits: Vec<u8> = line[..end].chars().filter_map(|c| c.to_digit(16)).map(|digit| digit as u8).collect();
-            digits.chunks_exact(2).map(|pair| pair[0] << 4 | pair[1]).collect()
+            digits.as_chunks().0.iter().map(|[high, low]| high << 4 | low).collect()
         };
         text.lines().flat_map(of_line).collect()
     }

@@ -161,7 +161,7 @@ fn draw_curve(page: &mut Page<'_>, from: Point, to: Point, is_dashed: bool, colo
     if !is_dashed {
         return page.scene.path(points, 2.0, color);
     }
-    for dash in points.chunks_exact(2) {
-        page.scene.line(dash[0], dash[1], 2.0, color);
+    for [from, to] in points.as_chunks().0 {
+        page.scene.line(*from, *to, 2.0, color);
     }
 }

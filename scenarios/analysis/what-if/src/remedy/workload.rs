@@ -45,7 +45,7 @@ pub(super) fn higher_minimum(autoscaler: &Value, replicas: i64) -> Option<Propos
     }
 
     let note = format!("{replicas} to {} replicas instead of {min} to {max}", max.max(replicas));
-    Some(Proposal::edit(autoscaler_target(autoscaler)?, spec, note)).filter(|_| replicas > min)
+    (replicas > min).then_some(Proposal::edit(autoscaler_target(autoscaler)?, spec, note))
 }
 
 fn autoscaler_target(autoscaler: &Value) -> Option<Target> {

@@ -20,9 +20,7 @@ pub(super) fn delimiter(text: &str) -> u8 {
     }
     let in_line = |line: &str| {
         let unquoted = || line.trim().split('"').step_by(2);
-        [b';', b'\t', b'|', b',']
-            .into_iter()
-            .find(|delimiter| unquoted().any(|part| part.as_bytes().contains(delimiter)))
+        b";\t|,".iter().copied().find(|delimiter| unquoted().any(|part| part.as_bytes().contains(delimiter)))
     };
     lines().filter_map(in_line).last().unwrap_or(b',')
 }

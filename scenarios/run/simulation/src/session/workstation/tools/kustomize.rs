@@ -112,7 +112,7 @@ fn edit(files: &Files, line: &Line) -> Result<(String, String), Done> {
             fields.insert((*field).to_owned(), value.as_str().into());
         }
         ("add", "resource" | "base") => {
-            add_paths(&mut fields, "resources", &values, Some(files).filter(|_| !line.has(&["no-verify"])))?;
+            add_paths(&mut fields, "resources", &values, (!line.has(&["no-verify"])).then_some(files))?;
         }
         ("add", "component") => add_paths(&mut fields, "components", &values, Some(files))?,
         ("remove", "resource") => {
