@@ -28,7 +28,7 @@ esac
 # The packages must not lack Mermaid, which the build gets with npm.
 export WAVETANK_MERMAID=${WAVETANK_MERMAID:-npm}
 if [ "$WAVETANK_MERMAID" = npm ] && ! command -v npm > /dev/null; then
-  from_conda node nodejs
+  from_conda node nodejs=26
   PATH=$tools/node/bin:$PATH
 fi
 

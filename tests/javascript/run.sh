@@ -1,19 +1,15 @@
 #!/usr/bin/env bash
 # Checks the types of the pages' scripts with tsc, and lints them with eslint. tsconfig.json names the files; a new one is
-# checked without being named. With --install, Debian's npm is installed if there is none.
+# checked without being named.
 set -euo pipefail
 cd "$(dirname "$0")"
 
 if ! command -v npm >/dev/null; then
-  if [ "${1:-}" != --install ]; then
-    echo "NOT RUN: tests/javascript/run.sh needs Node.js 20.19 or newer with npm; --install installs Debian's" >&2
-    exit
-  fi
-  sudo=$([ "$(id -u)" = 0 ] || echo sudo)
-  $sudo apt-get update -q && $sudo apt-get install -q -y --no-install-recommends npm
+  echo "error: tests/javascript/run.sh needs Node.js 26 or newer, with npm" >&2
+  exit 1
 fi
 
-npm ci --silent
+npm ci --engine-strict --loglevel error --no-audit --no-fund
 node_modules/.bin/tsc --project .
 cd ../..
 tests/javascript/node_modules/.bin/eslint --config tests/javascript/eslint.config.js --max-warnings 0 reports scenarios \
