@@ -10,7 +10,7 @@ defaults:
   run:
     shell: bash
 env:
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
 
 jobs:
   browser:

@@ -9,7 +9,8 @@ cd "$(dirname "$0")/../.."
 source scenarios/packaging/common.sh
 
 build=$CARGO_TARGET_DIR/other-systems
-options=(--locked --quiet --package wavetank --target-dir "$build")
+# conda-forge's compiler is older than the workspace's `rust-version`.
+options=(--locked --ignore-rust-version --quiet --package wavetank --target-dir "$build")
 # It starts the program under its emulator.
 launcher=$scratch/wavetank
 

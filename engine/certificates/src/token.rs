@@ -8,7 +8,7 @@
 use std::sync::LazyLock;
 
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD as BASE64, Engine};
-use sha2::{Digest, Sha256};
+use rsa::sha2::{Digest, Sha256};
 
 use super::authority::PRIMES;
 use super::{Hash, PrivateKey, PublicKey};

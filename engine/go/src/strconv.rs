@@ -2,6 +2,8 @@
 //!
 //! Models: Go src/strconv/{atoi,atob,quote}.go.
 
+use unicode_properties::{GeneralCategoryGroup, UnicodeGeneralCategory};
+
 /// `ParseInt`. Base 0 takes the base from a prefix: `0x1f`, `0b11`, `0o17`, `017`; then `_` may separate digits.
 ///
 /// # Errors
@@ -116,8 +118,7 @@ fn push_quoted(out: &mut String, c: char) {
 
 /// `IsPrint` beyond ASCII: letters, marks, numbers, punctuation, symbols.
 fn is_print(c: char) -> bool {
-    // What Rust escapes behind a letter are the other categories.
-    String::from_iter(['a', c]).escape_debug().nth(1) != Some('\\')
+    !matches!(c.general_category_group(), GeneralCategoryGroup::Separator | GeneralCategoryGroup::Other)
 }
 
 /// `Unquote` of the string literal that `text` begins with, and what follows it.

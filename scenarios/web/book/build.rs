@@ -54,7 +54,7 @@ fn download_package(folder: &Path) -> io::Result<Vec<u8>> {
 
 fn read_package(path: &Path) -> io::Result<Vec<u8>> {
     let package = fs::read(path).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))?;
-    if format!("{:x}", Sha256::digest(&package)) != CHECKSUM {
+    if hex::encode(Sha256::digest(&package)) != CHECKSUM {
         return Err(io::Error::other(format!("{} does not have the checksum of that release", path.display())));
     }
 

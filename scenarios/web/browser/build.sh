@@ -26,9 +26,12 @@ install() {
   PATH=$folder/bin:$PATH
 }
 
+options=(--locked --target-dir "$work")
 if [ ! -d "$(rustc --print sysroot)/lib/rustlib/$target" ]; then
   if command -v micromamba >/dev/null; then
     install rust rust=1.96 "rust-std-$target=1.96"
+    # conda-forge's compiler is older than the workspace's `rust-version`.
+    options+=(--ignore-rust-version)
   else
     rustup target add "$target" || fail "Rust lacks the target $target; install rustup or micromamba"
   fi
@@ -40,8 +43,8 @@ flags=()
 for folder in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*/; do flags+=("--remap-path-prefix=$folder="); done
 
 cargo_for_browser() {
-  CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f'; echo "${flags[*]}") cargo "$1" --locked --package wavetank-browser --lib \
-    --profile browser --target "$target" --target-dir "$work" "${@:2}"
+  CARGO_ENCODED_RUSTFLAGS=$(IFS=$'\x1f'; echo "${flags[*]}") cargo "$1" "${options[@]}" --package wavetank-browser --lib \
+    --profile browser --target "$target" "${@:2}"
 }
 
 if [ "${1:-}" = --check ]; then
@@ -51,7 +54,7 @@ fi
 
 if ! command -v npm >/dev/null; then
   command -v micromamba >/dev/null || fail "xterm.js comes from npm; install Node.js or micromamba"
-  install node nodejs
+  install node nodejs=26
 fi
 if ! command -v wasm-opt >/dev/null || ! command -v zstd >/dev/null; then
   command -v micromamba >/dev/null || fail "wasm-opt or zstd is missing; install binaryen and zstd, or micromamba"
@@ -61,7 +64,7 @@ fi
 # The default stack of 1 MiB is too small for scripts that nest deeply.
 cargo_for_browser rustc --crate-type cdylib -- -C link-arg=-zstack-size=16777216
 rm -rf "$work/new"
-cargo run --locked --quiet --package wavetank-bindings --features program --target-dir "$work" -- \
+cargo run "${options[@]}" --quiet --package wavetank-bindings --features program -- \
   "$work/$target/browser/wavetank_browser.wasm" "$work/new"
 # Copies of generic functions compress best side by side. Other passes take minutes, and gain nothing after compression.
 wasm-opt --shrink-level 2 --duplicate-function-elimination --reorder-functions-by-name --strip-debug \

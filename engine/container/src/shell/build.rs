@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use brush_parser::SourcePosition;
 use brush_parser::ast::{self, SourceLocation};
 
 use super::parse::SyntaxError;
@@ -50,12 +51,13 @@ impl Builder<'_> {
         }
         let background = matches!(separator, ast::SeparatorOperator::Async);
         let span = chain.location().filter(|_| background);
-        let text = span.map(|span| {
-            let start = span.start.index;
-            let end = span.end.index;
-            self.scanned.source(&self.scanned.text.chars().take(end).skip(start).collect::<String>())
-        });
+        let text = span.map(|span| self.scanned.source(self.read_between(&span.start, &span.end)));
         Ok(Item { chain: joined, background, text: text.unwrap_or_default().into() })
+    }
+
+    /// Empty if the parser has put `end` before `start`.
+    fn read_between(&self, start: &SourcePosition, end: &SourcePosition) -> &str {
+        self.scanned.text.get(start.byte_offset..end.byte_offset).unwrap_or("")
     }
 
     fn pipeline(&self, pipeline: &ast::Pipeline) -> Built<Pipeline> {
@@ -64,7 +66,7 @@ impl Builder<'_> {
     }
 
     fn command(&self, command: &ast::Command) -> Built<Command> {
-        let line = command.location().map_or(1, |span| self.scanned.line(span.start.index, span.start.line));
+        let line = command.location().map_or(1, |span| self.scanned.line(span.start.byte_offset, span.start.line));
         Builder { line: self.before + line, ..*self }.command_here(command)
     }
 
@@ -74,9 +76,6 @@ impl Builder<'_> {
             ast::Command::Simple(simple) => return self.simple(simple),
             ast::Command::Compound(compound, redirects) => (self.compound(compound)?, redirects.as_ref()),
             ast::Command::Function(function) => (self.function(function)?, None),
-            ast::Command::ExtendedTest(test, redirects) => {
-                (Kind::Test(Arc::new(self.test(&test.expr)?)), redirects.as_ref())
-            }
         };
         let redirects = redirects.iter().flat_map(|list| &list.0).map(|it| self.redirect(it)).collect::<Built<_>>()?;
         Ok(Command { line, kind, redirects })
@@ -216,15 +215,14 @@ impl Builder<'_> {
                 let step = part(&clause.updater)?;
                 Kind::Count { start, condition, step, body: self.list(&clause.body.list)? }
             }
+            Compound::ExtendedTest(test) => Kind::Test(Arc::new(self.test(&test.expr)?)),
             Compound::Coprocess(_) => return Err(SyntaxError::Unsupported("coproc".into(), self.line)),
         })
     }
 
     /// `for x in; do`.
     fn lists_nothing(&self, clause: &ast::ForClauseCommand) -> bool {
-        let start = clause.loc.start.index;
-        let end = clause.body.loc.start.index;
-        let head: String = self.scanned.text.chars().take(end).skip(start).collect();
+        let head = self.read_between(&clause.loc.start, &clause.body.loc.start);
         head.split(|c: char| c.is_whitespace() || c == ';').filter(|word| !word.is_empty()).nth(2) == Some("in")
     }
 

@@ -75,15 +75,15 @@ pub(super) fn commands(scanned: &Scanned, dialect: Dialect, before: u32) -> Resu
 /// line break, it is the last token that does not fit: the parser reads it before it looks for a reason to. Behind it,
 /// the tokens are the beginning of a command.
 fn refused(tokens: &[Token], options: &ParserOptions) -> usize {
-    let last = tokens.last().map_or(0, |token| token.location().end.index);
-    let token = |text: &str, index| {
-        let position = Arc::new(SourcePosition { index, line: 0, column: 0 });
+    let last = tokens.last().map_or(0, |token| token.location().end.byte_offset);
+    let token = |text: &str, byte_offset| {
+        let position = Arc::new(SourcePosition { byte_offset, line: 0, column: 0 });
         Token::Operator(text.into(), SourceSpan { start: position.clone(), end: position })
     };
     let all: Vec<Token> = tokens.iter().cloned().chain([token("\n", last + 1), token(")", last + 2)]).collect();
     match parse_tokens(&all, options) {
         Err(ParseError::ParsingNear(near)) => {
-            all.iter().position(|token| token.location().start.index >= near.index).unwrap_or(all.len())
+            all.iter().position(|token| token.location().start.byte_offset >= near.byte_offset).unwrap_or(all.len())
         }
         _ => all.len(),
     }
@@ -97,7 +97,7 @@ fn explain(scanned: &Scanned, tokens: &[Token], options: &ParserOptions, before:
     }
     let at = if at > 0 && refused(&tokens[..at], options) <= at { at - 1 } else { at };
     let token = &tokens[at];
-    let before = before + scanned.line(token.location().start.index, token.location().start.line);
+    let before = before + scanned.line(token.location().start.byte_offset, token.location().start.line);
     if tokens[..=at].iter().rev().take(2).any(|token| token.to_str() == "select") {
         return SyntaxError::Unsupported("select".into(), before);
     }
@@ -105,7 +105,7 @@ fn explain(scanned: &Scanned, tokens: &[Token], options: &ParserOptions, before:
         Some(Token::Word(word, span))
             if token.to_str() == "("
                 && word.ends_with(['?', '*', '+', '@', '!'])
-                && span.end.index == token.location().start.index =>
+                && span.end.byte_offset == token.location().start.byte_offset =>
         {
             return SyntaxError::Unsupported(format!("the pattern {word}(…)"), before);
         }

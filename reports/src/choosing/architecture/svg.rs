@@ -184,7 +184,7 @@ fn runs(reel: &Reel) -> BTreeMap<(Layer, usize, usize), Vec<&Shape>> {
 
 /// Returns the name of an animation. It follows from the key frames, because the pictures in one page share names.
 fn add_key_frames(animations: &mut BTreeMap<String, String>, key_frames: String) -> String {
-    let name = format!("wt{:x}", Sha256::digest(&key_frames))[..10].to_owned();
+    let name = format!("wt{}", hex::encode(Sha256::digest(&key_frames)))[..10].to_owned();
     animations.insert(name.clone(), key_frames);
     name
 }

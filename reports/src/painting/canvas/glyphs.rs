@@ -43,7 +43,7 @@ impl Glyphs {
                 }
                 x += letter.advance;
             }
-            (format!("t{:x}", Sha256::digest(&uses))[..12].to_owned(), uses)
+            (format!("t{}", hex::encode(Sha256::digest(&uses)))[..12].to_owned(), uses)
         });
         let left = number(text.left(fonts));
         let baseline = number(text.baseline);
@@ -85,6 +85,6 @@ fn define_glyph(letter: &Letter<'_>) -> Option<(String, String)> {
         let _ = write!(path, "{command}{}", steps.collect::<Vec<_>>().join(" ").replace(" -", "-"));
     }
 
-    let id = format!("g{:x}", Sha256::digest(&path));
+    let id = format!("g{}", hex::encode(Sha256::digest(&path)));
     Some((id[..8].to_owned(), path))
 }

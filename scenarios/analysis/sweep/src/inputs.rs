@@ -73,10 +73,10 @@ pub fn digest_with(script: &Script, copies: &Copies) -> String {
     for (name, file) in &copies.files {
         whole.update(format!("\0{name}\0{}", digest_of(&file.content)));
     }
-    format!("{:x}", whole.finalize())
+    hex::encode(whole.finalize())
 }
 
 /// The digest of one file's content.
 pub fn digest_of(bytes: &[u8]) -> String {
-    format!("{:x}", Sha256::digest(bytes))
+    hex::encode(Sha256::digest(bytes))
 }

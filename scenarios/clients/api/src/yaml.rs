@@ -146,27 +146,20 @@ fn document(
         match events.next() {
             Some(Ok((event, span))) => {
                 line.set(span.start.line());
-                let is_omitted = || span.byte_range().and_then(|range| text.get(range)) != Some("~");
-                Ok(match event {
-                    // The parser writes `~` for a value that is left out.
-                    Event::Scalar(null, ScalarStyle::Plain, anchor, None) if null == "~" && is_omitted() => {
-                        Event::Scalar("".into(), ScalarStyle::Plain, anchor, None)
-                    }
-                    event => event,
-                })
+                Ok(event)
             }
             Some(Err(error)) => Err(syntax(&error, text)),
-            None => Ok(Event::StreamEnd),
+            None => Ok(Event::stream_end()),
         }
     };
     loop {
         match next()? {
-            Event::StreamStart | Event::DocumentStart(..) => {}
-            Event::StreamEnd | Event::DocumentEnd => return Ok((Value::Null, Vec::new())),
+            Event::StreamStart { .. } | Event::DocumentStart { .. } => {}
+            Event::StreamEnd { .. } | Event::DocumentEnd { .. } => return Ok((Value::Null, Vec::new())),
             event => {
                 let value = builder.node(event, &mut next)?;
                 // The rest of the document must be valid as well.
-                while !matches!(next()?, Event::StreamEnd | Event::DocumentStart(..)) {}
+                while !matches!(next()?, Event::StreamEnd { .. } | Event::DocumentStart { .. }) {}
                 return Ok((value, builder.duplicates));
             }
         }
@@ -199,35 +192,39 @@ impl Builder<'_, '_> {
         event: Event<'a>,
         next: &mut dyn FnMut() -> Result<Event<'a>, String>,
     ) -> Result<Value, String> {
-        let opens = usize::from(matches!(event, Event::SequenceStart(..) | Event::MappingStart(..)));
+        let opens = usize::from(matches!(event, Event::SequenceStart { .. } | Event::MappingStart { .. }));
         self.check_depth(opens)?;
         self.depth += opens;
         let is_key = std::mem::take(&mut self.is_key);
         let is_in_flow = self.is_in_flow;
         let (value, anchor) = match event {
-            Event::Scalar(text, style, anchor, tag) => match self.dialect.as_mut().filter(|_| tag.is_none()) {
-                Some(dialect) => (
-                    dialect(Scalar { text: &text, is_plain: style == ScalarStyle::Plain, is_key, is_in_flow })?,
-                    anchor,
-                ),
-                None => (scalar(&text, style, tag.as_deref())?, anchor),
-            },
-            Event::SequenceStart(_, anchor, _) => {
+            Event::Scalar { value, style, anchor_id, tag, .. } => {
+                // The parser writes `~` for a value that is left out.
+                let text = if style.is_omitted() && tag.is_none() { "" } else { &value };
+                let value = match &mut self.dialect {
+                    Some(dialect) if tag.is_none() => {
+                        dialect(Scalar { text, is_plain: style.is_plain(), is_key, is_in_flow })?
+                    }
+                    _ => scalar(text, style, tag.as_deref())?,
+                };
+                (value, anchor_id)
+            }
+            Event::SequenceStart { anchor_id, .. } => {
                 let mut items = Vec::new();
                 loop {
                     match next()? {
-                        Event::SequenceEnd => break,
+                        Event::SequenceEnd { .. } => break,
                         event => items.push(self.node(event, next)?),
                     }
                 }
-                (Value::Array(items), anchor)
+                (Value::Array(items), anchor_id)
             }
-            Event::MappingStart(style, anchor, _) => {
+            Event::MappingStart { style, anchor_id, .. } => {
                 self.is_in_flow = style == StructureStyle::Flow;
-                (self.mapping(next)?, anchor)
+                (self.mapping(next)?, anchor_id)
             }
-            Event::Alias(id) => {
-                let value = self.anchors.get(&id).ok_or("unknown anchor referenced")?;
+            Event::Alias { anchor_id, .. } => {
+                let value = self.anchors.get(&anchor_id).ok_or("unknown anchor referenced")?;
                 self.copies.spend(size::of(value)).map_err(|_| EXCESSIVE)?;
                 self.check_depth(depth(value))?;
                 return Ok(value.clone());
@@ -248,8 +245,8 @@ impl Builder<'_, '_> {
         let mut merged = Map::new();
         loop {
             let event = next()?;
-            let is_merge = matches!(&event, Event::Scalar(text, ScalarStyle::Plain, ..) if text == "<<");
-            if matches!(event, Event::MappingEnd) {
+            let is_merge = matches!(event.scalar(), Some(("<<", ScalarStyle::Plain { .. })));
+            if matches!(event, Event::MappingEnd { .. }) {
                 break;
             }
             self.is_key = true;
@@ -300,7 +297,7 @@ fn scalar(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Result<Value, St
     match tag {
         Some("str") => return Ok(Value::String(text.into())),
         Some("null") => return Ok(Value::Null),
-        None if style != ScalarStyle::Plain => return Ok(Value::String(text.into())),
+        None if !style.is_plain() => return Ok(Value::String(text.into())),
         _ => {}
     }
     let resolved = resolve(text);

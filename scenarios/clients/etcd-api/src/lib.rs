@@ -16,6 +16,9 @@ mod status;
 pub mod text_forms;
 
 pub use prost::Message as Protobuf;
+// Only the test uses these, but a dependency of tests cannot be optional.
+#[cfg(feature = "generator")]
+use {protox as _, tonic_prost_build as _};
 
 pub use answer::Answer;
 pub use requests::{PATHS, Request, method};

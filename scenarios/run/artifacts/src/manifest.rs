@@ -100,7 +100,7 @@ impl<W: Write> Digesting<W> {
 
     /// Describes the written bytes as a file of that name.
     pub fn entry(self, name: &str) -> Entry {
-        Entry { name: name.to_owned(), bytes: self.bytes, sha256: format!("{:x}", self.hash.finalize()) }
+        Entry { name: name.to_owned(), bytes: self.bytes, sha256: hex::encode(self.hash.finalize()) }
     }
 }
 

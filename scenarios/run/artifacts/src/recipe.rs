@@ -131,7 +131,7 @@ impl Recipe {
 }
 
 fn digest_text(text: &str) -> String {
-    format!("{:x}", Sha256::digest(text))
+    hex::encode(Sha256::digest(text))
 }
 
 struct Digests {
@@ -157,6 +157,6 @@ fn digest_file(path: &Path) -> Option<Digests> {
             without_returns.update(part);
         }
     }
-    let without_returns = format!("{:x}", without_returns.finalize());
-    Some(Digests { without_returns, exact: format!("{:x}", exact.finalize()) })
+    let without_returns = hex::encode(without_returns.finalize());
+    Some(Digests { without_returns, exact: hex::encode(exact.finalize()) })
 }

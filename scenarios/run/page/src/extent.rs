@@ -117,7 +117,9 @@ impl Extents {
                 _ => Lack::Nothing,
             },
             Err(TokenizerError::UnterminatedHereDocuments(marks, _)) => {
-                Lack::Documents(marks.split(", ").map(|mark| mark.replace(['\'', '"', '\\'], "")).collect())
+                // The parser lists the marks as "`EOF`, `'END'`".
+                let marks = marks.trim_matches('`').split("`, `");
+                Lack::Documents(marks.map(|mark| mark.replace(['\'', '"', '\\'], "")).collect())
             }
             Err(TokenizerError::UnterminatedSingleQuote(_) | TokenizerError::UnterminatedAnsiCQuote(_)) => {
                 Lack::Quote('\'')

@@ -141,11 +141,17 @@ impl Inflater {
             let length = u32::try_from(word.len()).unwrap_or_default();
             [&length.to_be_bytes(), word.replace('_', " ").as_bytes()].concat()
         };
-        let mut window: Vec<u8> = WORDS.split(' ').flat_map(word).collect();
-        window.extend(REST.bytes());
-        let at = window.len();
-        window.resize(WINDOW, 0);
-        Inflater { state: Box::default(), window, at, begun: false }
+        let mut dictionary: Vec<u8> = WORDS.split(' ').flat_map(word).collect();
+        dictionary.extend(REST.bytes());
+
+        // The decompressor refers back only to its own output, so it gets the dictionary as an uncompressed block.
+        let length = u16::try_from(dictionary.len()).expect("the dictionary is short");
+        let block = [&[0], &length.to_le_bytes()[..], &(!length).to_le_bytes(), &dictionary].concat();
+        let mut state = Box::default();
+        let mut window = vec![0; WINDOW];
+        let (_, _, at) = decompress(&mut state, &block, &mut window, 0, TINFL_FLAG_HAS_MORE_INPUT);
+        assert_eq!(at, dictionary.len());
+        Inflater { state, window, at, begun: false }
     }
 
     fn inflate(&mut self, mut block: &[u8]) -> Result<Vec<u8>, &'static str> {

@@ -21,7 +21,7 @@ pub struct Scanned {
     /// The pieces as they are written.
     sources: Vec<String>,
     /// Line of the script's source for positions in `text`, from the first position after a piece with line breaks.
-    /// [characters, lines]
+    /// [bytes, lines]
     lines: Vec<(usize, i32)>,
 }
 
@@ -175,7 +175,6 @@ impl Scanner {
     /// Scans commands; `nested`: up to the parenthesis that ends `$(…)`.
     fn script(&mut self, nested: bool) -> Result<Scanned, Trouble> {
         let mut scanned = Scanned::default();
-        let mut length = 0;
         let mut pending: Vec<Pending> = Vec::new();
         let mut nesting = Nesting::new();
         loop {
@@ -259,12 +258,11 @@ impl Scanner {
                     }
                 },
             }
-            length += scanned.text[before..].chars().count();
             let count = |breaks: usize| i32::try_from(breaks).unwrap_or(i32::MAX);
             let breaks = count(self.chars[start..self.at].iter().filter(|c| **c == '\n').count());
             let kept = count(scanned.text[before..].matches('\n').count());
             if breaks != kept {
-                scanned.lines.push((length, breaks - kept));
+                scanned.lines.push((scanned.text.len(), breaks - kept));
             }
         }
         if !pending.is_empty() && !self.ends {

@@ -88,11 +88,11 @@ pub(super) fn diff(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
                 format!("{}\t{}", names[at], stamp(at_time, "%Y-%m-%d %H:%M:%S.000000000 +0000"))
             }
         });
-        let difference = TextDiff::configure().algorithm(Algorithm::Myers).diff_lines(&texts[0], &texts[1]);
+        let difference = TextDiff::configure().algorithm(Algorithm::RawMyers).diff_lines(&texts[0], &texts[1]);
         let text = difference.unified_diff().context_radius(context).header(&from, &to).to_string();
         replay.print(text);
     } else {
-        let difference = TextDiff::configure().algorithm(Algorithm::Myers).diff_lines(&texts[0], &texts[1]);
+        let difference = TextDiff::configure().algorithm(Algorithm::RawMyers).diff_lines(&texts[0], &texts[1]);
         for op in difference.ops().iter().filter(|op| !matches!(op, DiffOp::Equal { .. })) {
             let old = op.old_range();
             let new = op.new_range();

@@ -95,7 +95,7 @@ impl Heading {
 
 /// What identifies the content of a document.
 pub(super) fn tag(content: &[u8]) -> String {
-    format!("{:X}", Sha512::digest(content))
+    hex::encode_upper(Sha512::digest(content))
 }
 
 /// The text of a health check that has failed.

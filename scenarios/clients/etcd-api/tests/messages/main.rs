@@ -17,7 +17,7 @@ const FILES: [&str; 3] = ["src/messages.proto", "tests/messages/generator.rs", "
 /// The same whichever line ends a checkout has.
 fn checksum(package: &Path) -> String {
     let text = FILES.map(|file| fs::read_to_string(package.join(file)).unwrap()).concat();
-    format!("{:x}\n", Sha256::digest(text.replace('\r', "")))
+    format!("{}\n", hex::encode(Sha256::digest(text.replace('\r', ""))))
 }
 
 #[test]

@@ -51,7 +51,7 @@ impl fmt::Display for Checksums {
 }
 
 pub fn sha256(content: &[u8]) -> String {
-    format!("{:x}", Sha256::digest(content))
+    hex::encode(Sha256::digest(content))
 }
 
 fn entry(line: &str) -> Option<(String, String)> {

@@ -50,9 +50,11 @@ impl Edit {
     /// The statement of a script that makes the same change in the next editor.
     pub(super) fn as_statement(&self, saved: &str) -> String {
         let diff = TextDiff::from_lines(self.text.as_str(), saved);
+        let old_lines = Vec::from_iter(diff.iter_old_slices());
+        let new_lines = Vec::from_iter(diff.iter_new_slices());
         let pair = |group: &Vec<DiffOp>| -> (String, String) {
-            let old = group.iter().map(|op| diff.old_slices()[op.old_range()].concat());
-            let new = group.iter().map(|op| diff.new_slices()[op.new_range()].concat());
+            let old = group.iter().map(|op| old_lines[op.old_range()].concat());
+            let new = group.iter().map(|op| new_lines[op.new_range()].concat());
             (old.collect(), new.collect())
         };
         let is_exact = |pairs: &Vec<(String, String)>| {

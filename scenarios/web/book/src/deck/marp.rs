@@ -19,7 +19,7 @@ pub struct Marp {
 const CHECKSUM: &str = "---\nmarp: true\nwavetank: ";
 
 fn checksum(text: &str) -> String {
-    format!("{:.16x}", Sha256::digest(text))
+    hex::encode(&Sha256::digest(text)[..8])
 }
 
 pub(super) fn is_unchanged(text: &str) -> bool {
