@@ -53,7 +53,13 @@ pub(super) fn add(env: &mut Env) -> Result<(), DeclarationError> {
     method(env, "asInteger", this(), &[], on_values!(as_integer))?;
     method(env, "isInteger", this(), &[], on_values!(|args| Ok(whole(own(args, 0)?).is_some().into())))?;
     for other in [this(), INT_TYPE] {
-        method(env, "add", this(), &[other.to_owned()], on_values!(|args| combined(args, Amount::saturating_add)))?;
+        method(
+            env,
+            "add",
+            this(),
+            std::slice::from_ref(&other),
+            on_values!(|args| combined(args, Amount::saturating_add)),
+        )?;
         method(env, "sub", this(), &[other], on_values!(|args| combined(args, Amount::saturating_sub)))?;
     }
     Ok(())
