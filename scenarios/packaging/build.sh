@@ -44,7 +44,7 @@ tar=$(command -v gtar || echo tar)
 check_profile_matches() {
   local library
   local newest=
-  for library in "$CARGO_TARGET_DIR/$target"/packaged/deps/libwavetank_engine-*.rlib; do
+  for library in "$CARGO_TARGET_DIR/$target"/packaged/build/wavetank-engine/*/out/libwavetank_engine-*.rlib; do
     if [ -z "$newest" ] || [ "$library" -nt "$newest" ]; then newest=$library; fi
   done
   LC_ALL=C grep -aoE '_(ZN|R)[0-9A-Za-z_]*15wavetank_engine[0-9A-Za-z_]{20,}' "$1" > "$scratch/functions.txt" || true

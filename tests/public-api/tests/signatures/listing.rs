@@ -152,6 +152,10 @@ fn flatten(all: &mut Crate, names: &BTreeMap<Id, String>) {
     let is_standard = |path: &[String]| path.len() > 3 && ["alloc", "core", "std"].contains(&path[0].as_str());
     all.paths.values_mut().filter(|summary| is_standard(&summary.path)).for_each(|summary| {
         summary.path.drain(2..summary.path.len() - 1);
+        // The types of `std::io` are defined in `core` and `alloc` too, but users name them in `std`.
+        if summary.path[1] == "io" {
+            summary.path[0] = "std".to_owned();
+        }
     });
 
     let root = all.index.values_mut().find(|item| matches!(item.inner, ItemEnum::Module(_))).unwrap();
