@@ -205,9 +205,16 @@ impl Visit {
 
     fn fingerprint_and_link(&mut self) -> (String, String) {
         self.reader.enter("pause");
-        let fingerprint = fingerprint(&text(&self.reader.enter("status")));
-        self.reader.activate("#live-link", 0);
-        (fingerprint, self.reader.browser.text("location.href"))
+        // A command that still runs gets time even in a pause, so the cluster may change while the link is made.
+        for _ in 0..20 {
+            let before = fingerprint(&text(&self.reader.enter("status")));
+            self.reader.activate("#live-link", 0);
+            let link = self.reader.browser.text("location.href");
+            if fingerprint(&text(&self.reader.enter("status"))) == before {
+                return (before, link);
+            }
+        }
+        panic!("the paused cluster keeps changing");
     }
 
     fn screenshot(&mut self, name: &str) {
