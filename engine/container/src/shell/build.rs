@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use brush_parser::SourcePosition;
 use brush_parser::ast::{self, SourceLocation};
+use brush_parser::{SourcePosition, Token};
 
 use super::parse::SyntaxError;
 use super::scan::Scanned;
@@ -16,6 +16,7 @@ pub(super) const DECLARING: &[&str] = &["local", "readonly", "export", "declare"
 #[derive(Clone, Copy)]
 pub(super) struct Builder<'a> {
     pub scanned: &'a Scanned,
+    pub tokens: &'a [Token],
     pub dialect: Dialect,
     /// Line of the script before the first of `scanned`.
     pub before: u32,
@@ -51,8 +52,26 @@ impl Builder<'_> {
         }
         let background = matches!(separator, ast::SeparatorOperator::Async);
         let span = chain.location().filter(|_| background);
-        let text = span.map(|span| self.scanned.source(self.read_between(&span.start, &span.end)));
+        let text = span.map(|span| self.read_job(&span.start, &span.end));
         Ok(Item { chain: joined, background, text: text.unwrap_or_default().into() })
+    }
+
+    /// The text that `jobs` shows: all up to the job's `&`. The parser knows no position of a redirection, so for
+    /// `sleep 9 > log &` its `end` is behind `sleep`.
+    fn read_job(&self, start: &SourcePosition, end: &SourcePosition) -> String {
+        let next = self.tokens.partition_point(|token| token.location().start.byte_offset < end.byte_offset);
+        let mut end = end;
+        let mut open_parentheses = 0;
+        for token in &self.tokens[next..] {
+            match token.to_str() {
+                "&" if open_parentheses == 0 => break,
+                "(" => open_parentheses += 1,
+                ")" => open_parentheses -= 1,
+                _ => {}
+            }
+            end = &token.location().end;
+        }
+        self.scanned.source(self.read_between(start, end))
     }
 
     /// Empty if the parser has put `end` before `start`.

@@ -66,7 +66,10 @@ pub(super) fn commands(scanned: &Scanned, dialect: Dialect, before: u32) -> Resu
         return Err(SyntaxError::Unsupported(what, before + 1));
     }
     match parse_tokens(&tokens, &options) {
-        Ok(program) => Builder { scanned, dialect, before, line: before + 1 }.program(&program).map(Arc::new),
+        Ok(program) => {
+            let builder = Builder { scanned, tokens: &tokens, dialect, before, line: before + 1 };
+            builder.program(&program).map(Arc::new)
+        }
         Err(_) => Err(explain(scanned, &tokens, &options, before)),
     }
 }

@@ -79,6 +79,23 @@ fn control_z_makes_a_job_that_control_c_reaches_only_after_fg() {
 }
 
 #[test]
+fn a_job_is_listed_with_its_whole_command() {
+    for command in [
+        "sleep '100' > /dev/null 2>&1",
+        "sleep 100 | cat -n > log",
+        "true && sleep 100 < /dev/null",
+        "( sleep 100 & wait )",
+        "{ sleep 100 & wait; } > log",
+        "cat <(sleep 100 & wait)",
+        "cat < <(sleep 100 & wait)",
+    ] {
+        let (mut container, pid) = terminal(Flavor::Gnu, "bash");
+        typed(&mut container, pid, &format!("PS1=\n{command} & true\n"));
+        assert_eq!(typed(&mut container, pid, "jobs\n"), format!("[1]+  Running                 {command} &\n"));
+    }
+}
+
+#[test]
 fn bash_repeats_earlier_lines_and_words() {
     let (mut container, pid) = terminal(Flavor::Gnu, "bash");
     typed(&mut container, pid, "PS1=\necho a 'b c'\n");
