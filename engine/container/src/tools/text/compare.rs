@@ -79,7 +79,12 @@ pub(super) fn diff(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
     let unified = options.has("u") || options.has("U") || replay.system.flavor() == Flavor::Busybox;
     if options.has("q") {
         replay.print(format!("Files {} and {} differ\n", names[0], names[1]));
-    } else if unified {
+        return Ok(1);
+    }
+
+    // The default algorithm has heuristics, with which stored outputs of `diff` could change.
+    let difference = TextDiff::configure().algorithm(Algorithm::RawMyers).diff_lines(&texts[0], &texts[1]);
+    if unified {
         let context = options.value("U").and_then(|text| text.parse().ok()).unwrap_or(3);
         let [from, to] = [0, 1].map(|at| match replay.system.flavor() {
             Flavor::Busybox => names[at].clone(),
@@ -88,11 +93,9 @@ pub(super) fn diff(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
                 format!("{}\t{}", names[at], stamp(at_time, "%Y-%m-%d %H:%M:%S.000000000 +0000"))
             }
         });
-        let difference = TextDiff::configure().algorithm(Algorithm::RawMyers).diff_lines(&texts[0], &texts[1]);
         let text = difference.unified_diff().context_radius(context).header(&from, &to).to_string();
         replay.print(text);
     } else {
-        let difference = TextDiff::configure().algorithm(Algorithm::RawMyers).diff_lines(&texts[0], &texts[1]);
         for op in difference.ops().iter().filter(|op| !matches!(op, DiffOp::Equal { .. })) {
             let old = op.old_range();
             let new = op.new_range();

@@ -95,6 +95,7 @@ pub(super) fn paired<'a, T, K: Ord + std::hash::Hash>(
 ) -> Vec<(Option<&'a T>, Option<&'a T>)> {
     let keys = |items: &[T]| Vec::from_iter(items.iter().map(&key));
     let mut pairs = Vec::new();
+    // `Myers` may miss equal keys in a long list, and would then pair other items.
     for operation in capture_diff_slices(Algorithm::RawMyers, &keys(before), &keys(now)) {
         let old = before.get(operation.old_range()).unwrap_or_default();
         let new = now.get(operation.new_range()).unwrap_or_default();

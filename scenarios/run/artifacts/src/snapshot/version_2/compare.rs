@@ -30,6 +30,7 @@ pub fn snapshots(before: &Snapshot, now: &Snapshot) -> Difference {
 /// follow from the others.
 fn commands(before: &[Command], now: &[Command], out: &mut Difference, outputs: &mut Difference) {
     let lines = |commands: &[Command]| commands.iter().map(|command| command.line.clone()).collect::<Vec<_>>();
+    // `Myers` may miss equal commands in a long list, and would then compare other ones.
     for op in capture_diff_slices(Algorithm::RawMyers, &lines(before), &lines(now)) {
         let (_, old, new) = op.as_tag_tuple();
         let old = before.get(old).unwrap_or_default();
