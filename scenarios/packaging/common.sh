@@ -39,6 +39,7 @@ from_conda() {
 
   command -v micromamba > /dev/null || fail "micromamba is needed to install $*"
   rm -rf "$folder"
-  micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "$@" >&2
+  micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "$@" >&2 ||
+    fail "micromamba could not install $*"
   echo "$*" > "$folder/installed.txt"
 }

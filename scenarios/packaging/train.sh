@@ -2,6 +2,7 @@
 # Makes the profile with which the packages are optimised: it builds a program that counts its branches, and runs it.
 #
 # usage: train.sh FILE
+# LLVM_PROFDATA names the program llvm-profdata, instead of that of rustup or conda-forge.
 set -euo pipefail
 profile=$(cd "$(dirname "${1:?usage: train.sh FILE}")" && pwd)/${1##*/}
 cd "$(dirname "$0")/../.."
@@ -10,9 +11,12 @@ source scenarios/packaging/common.sh
 # The format of profiles changes with LLVM, so the tool must have the compiler's version.
 find_profdata() {
   local folder
+  local version
   folder=$(rustc --print sysroot)/lib/rustlib/$(rustc -vV | sed -n 's/^host: //p')/bin
+  version=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
   if [ ! -x "$folder/llvm-profdata" ]; then
-    from_conda llvm "llvm-tools=$(rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')"
+    (from_conda llvm "llvm-tools=$version") ||
+      fail "llvm-profdata $version is missing; run 'rustup component add llvm-tools', or set LLVM_PROFDATA to its path"
     folder=$tools/llvm/bin
   fi
   echo "$folder/llvm-profdata"
@@ -35,7 +39,7 @@ run_workloads() {
     --set file=jobs.csv --set nodes=10 --set only_scheduler=true --set admission=false
 }
 
-profdata=$(find_profdata)
+profdata=${LLVM_PROFDATA:-$(find_profdata)}
 program=$(scenarios/packaging/program.sh -Cprofile-generate)
 counts=$scratch/counts
 mkdir "$counts"
