@@ -52,8 +52,8 @@ if [ "${1:-}" = --check ]; then
   exit
 fi
 
-if ! command -v npm >/dev/null; then
-  command -v micromamba >/dev/null || fail "xterm.js comes from npm; install Node.js or micromamba"
+if ! command -v npm >/dev/null || ! node --eval 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)'; then
+  command -v micromamba >/dev/null || fail "xterm.js comes from npm; install Node.js 26 or micromamba"
   install node nodejs=26
 fi
 if ! command -v wasm-opt >/dev/null || ! command -v zstd >/dev/null; then
