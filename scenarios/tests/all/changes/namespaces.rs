@@ -69,16 +69,31 @@ fn ask(app: &str, row: &Row) -> String {
     }
     let report: Value = serde_json::from_str(&folder.read("out/check/check.json")).unwrap();
     let screen = Vec::from_iter(outcome.stdout.split_whitespace()).join(" ");
-    for line in report["assumed"].as_array().unwrap().iter().map(|line| line.as_str().unwrap()) {
+    let comment = folder.read("out/check/check.md").replace(['\\', '`'], "");
+    for line in list_assumptions(&report) {
         if ["another cluster", "one cluster", "that cluster", "left out", "node port", "default values"]
             .iter()
             .any(|words| line.contains(words))
         {
+            assert_eq!(comment.contains(line), screen.contains(line), "{}: {line}\n{comment}", row.name);
             let place = if screen.contains(line) { "screen" } else { "details" };
             answer += &format!("- {place}: {line}\n");
         }
     }
     answer
+}
+
+/// Those of all environments, each once.
+fn list_assumptions(report: &Value) -> Vec<&str> {
+    let mut lines = Vec::new();
+    for environment in [report].into_iter().chain(report["other_environments"].as_array().unwrap()) {
+        for line in environment["assumed"].as_array().unwrap().iter().map(|line| line.as_str().unwrap()) {
+            if !lines.contains(&line) {
+                lines.push(line);
+            }
+        }
+    }
+    lines
 }
 
 #[test]

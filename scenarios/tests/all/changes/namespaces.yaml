@@ -234,6 +234,10 @@ apart:
     apps: {web/dev/all.yaml: [web, shop], web/prod/all.yaml: [web, shop], db/dev/all.yaml: [db, shop], db/prod/all.yaml: [db, shop]}
     before: {web/dev/all.yaml: *port-1, web/prod/all.yaml: *port-2}
     after: {db/prod/all.yaml: *port-1}
+  - name: two environments change, and only the later one rests on an assumption
+    apps: *overlays
+    before: {web/dev/all.yaml: *port-1, web/prod/all.yaml: *port-2}
+    after: {db/dev/all.yaml: *larger, db/prod/all.yaml: *port-1}
   - name: only another environment has the admission policy
     apps: {dev/db/all.yaml: [db, data], prod/db/all.yaml: [db, data]}
     before: {dev/policies/all.yaml: *pinned-images}
@@ -254,6 +258,12 @@ apart:
     apps: {prod/web/all.yaml: [web, prod], staging/web/all.yaml: [web, staging], staging/db/all.yaml: [db, staging]}
     before: {wavetank.toml: *pools, prod/web/all.yaml: *one-cpu, staging/web/all.yaml: *one-cpu}
     after: {prod/web/all.yaml: *larger}
+  - name: two applications look like two environments, and one takes the other's host port
+    apps: {payments/api/all.yaml: [api, payments], search/api/all.yaml: [api, search]}
+    before:
+      payments/api/all.yaml: *on-each-node
+      search/api/all.yaml: {"kind: Deployment": "kind: DaemonSet", "  replicas: 2\n": ""}
+    after: {search/api/all.yaml: *host-port}
   - name: a node port is promoted from that environment
     apps: {prod/web/all.yaml: [web, prod], staging/web/all.yaml: [web, staging]}
     before: {staging/web/all.yaml: *port-1}
@@ -326,4 +336,13 @@ charts:
       wavetank.toml: |
         charts = [{path = "web", values = ["web/values-prod.yaml"]}, {path = "db", values = ["db/values-prod.yaml"]}]
     after: {db/values-prod.yaml: {"30005": "30003"}}
+    flags: --allow-run helm
+  - name: a plain manifest asks for a node port that only such a file has
+    apps: {web/templates/all.yaml: [web, shop], db/all.yaml: [db, data]}
+    before:
+      web/Chart.yaml: "{apiVersion: v2, name: web, version: 1.0.0}"
+      web/templates/all.yaml: *port-from-values
+      web/values.yaml: "port: 30001"
+      web/values-prod.yaml: "port: 30002"
+    after: {db/all.yaml: *port-2}
     flags: --allow-run helm

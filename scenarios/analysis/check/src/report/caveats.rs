@@ -12,6 +12,7 @@ use super::blocks::Group;
 use super::words;
 use crate::check::Check;
 use crate::entries::Entry;
+use crate::review::Review;
 
 /// A line for each changed object that was not judged. With more than `maximum` of them, one for each reason.
 pub(super) fn list_missed(check: &Check, maximum: usize) -> Vec<String> {
@@ -119,6 +120,20 @@ pub(super) fn list_assumptions(check: &Check) -> Vec<String> {
     let mut lines = Vec::from_iter(lines.cloned());
     if !check.assumptions.is_empty() {
         lines.push(count_simplifications(check.assumptions.lines().len()));
+    }
+    lines
+}
+
+/// What is assumed about the files of a change in any environment, beginning with the worst.
+pub(super) fn list_assumptions_about_files(review: &Review) -> Vec<String> {
+    let mut lines = review.worst.touched.assumed.clone();
+    let mut seen = BTreeSet::from_iter(&review.worst.touched.assumed);
+    for other in &review.other_environments {
+        for line in &other.touched.assumed {
+            if seen.insert(line) {
+                lines.push(format!("for {}: {line}", words::name_environment(other)));
+            }
+        }
     }
     lines
 }

@@ -121,10 +121,10 @@ fn compose_brief(review: &Review, medium: Medium) -> Vec<Block> {
         let reasons = caveats::group_unchanged(check).into_iter().map(|group| group.title);
         sections.push(Section::new("Not judged", Urgency::Answer, ITEMS, Content::Lines(reasons.collect())));
     }
-    if medium == Medium::Screen {
-        let assumed = Content::Lines(check.touched.assumed.clone());
-        sections.push(Section::new("Assumed about its files", Urgency::Caveat, ITEMS, assumed));
-    }
+    // A comment would fold a caveat away, and these lines may say that an environment was not tried.
+    let urgency = if medium == Medium::Comment { Urgency::Answer } else { Urgency::Caveat };
+    let assumed = Content::Lines(caveats::list_assumptions_about_files(review));
+    sections.push(Section::new("Assumed about its files", urgency, ITEMS, assumed));
 
     let mut blocks = begin_report(check, lines);
     if medium == Medium::Screen {

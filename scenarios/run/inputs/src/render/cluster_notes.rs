@@ -31,20 +31,23 @@ pub(super) fn note_unseen_services(environment: &mut Compared, has_skipped_chart
     }
 }
 
-/// Says that the change of `db/values-prod.yaml` met `web` without `web/values-prod.yaml`.
+/// Says that the change of `db/values-prod.yaml` met `web` without `web/values-prod.yaml`. A new node port may be taken
+/// in a file of any name.
 pub(super) fn note_unused_values(environment: &mut Compared, unused: &[UnusedValues]) {
     let used = BTreeSet::from_iter(environment.after.objects.iter().map(|object| &object.origin.remedy_file));
     let used_names = BTreeSet::from_iter(used.iter().map(|file| file.file_name()));
+    let has_new_port = !list_new_node_ports(environment).is_empty();
     let mut files = Vec::new();
     for UnusedValues { file, defaults } in unused {
-        if used.contains(defaults) && !used.contains(file) && used_names.contains(&file.file_name()) {
+        let may_matter = has_new_port || used_names.contains(&file.file_name());
+        if may_matter && used.contains(defaults) && !used.contains(file) {
             files.push(file.to_text());
         }
     }
     if let Some(names) = listed(files) {
         environment.after.note(format!(
-            "unchanged charts are rendered with their default values, without {names}; to use these files, list them \
-             under [[charts]] in wavetank.toml"
+            "charts are rendered with their default values, without {names}; to use these files, list them under \
+             [[charts]] in wavetank.toml"
         ));
     }
 }

@@ -45,6 +45,8 @@ pub(super) struct Environment<'a> {
 enum Sign {
     OtherDestination,
     OtherEnvironment,
+    /// The unit seems to be another environment, but shares no object with this one, so one cluster could run both.
+    SimilarNames,
     /// The unit would suit the change, but another environment of the unchanged units came first.
     Untried,
     SameNodePort,
@@ -271,17 +273,25 @@ impl<'a> Placement<'a> {
         self.apart.entry(sign).or_default().push(unit);
     }
 
-    /// `tried` has the names of the units in all clusters of the change.
-    fn mark_untried(&mut self, tried: &BTreeSet<&str>) {
+    /// Finds the other environments that may matter all the same. `tried` has the names of the units in all clusters of
+    /// the change.
+    fn mark_doubtful(&mut self, environment: &Compared, tried: &BTreeSet<&str>) {
+        let own = list_identities(environment);
         for unit in self.apart.remove(&Sign::OtherEnvironment).into_iter().flatten() {
-            let is_untried = self.reached.contains(unit.name.as_str()) && !tried.contains(unit.name.as_str());
-            self.leave_out(unit, if is_untried { Sign::Untried } else { Sign::OtherEnvironment });
+            let identities = list_identities(unit);
+            if self.reached.contains(unit.name.as_str()) && !tried.contains(unit.name.as_str()) {
+                self.leave_out(unit, Sign::Untried);
+            } else if identities.is_empty() || !identities.is_disjoint(&own) {
+                self.leave_out(unit, Sign::OtherEnvironment);
+            } else {
+                self.leave_out(unit, Sign::SimilarNames);
+            }
         }
     }
 
     /// Both sides get a note that is only a detail. The first screen of a report has those that only the change gets.
     pub fn add_notes(mut self, environment: &mut Compared, tried: &BTreeSet<&str>) {
-        self.mark_untried(tried);
+        self.mark_doubtful(environment, tried);
         let new_ports = list_new_node_ports(environment);
         let has_new_port = |unit: &&Compared| !list_node_ports(&unit.after).is_disjoint(&new_ports);
 
@@ -300,7 +310,7 @@ impl<'a> Placement<'a> {
         for (sign, units) in &self.apart {
             let names = name_units(units).expect("a sign is entered with its first unit");
             let note = sign.describe(&names);
-            if *sign != Sign::Untried {
+            if !matches!(sign, Sign::Untried | Sign::SimilarNames) {
                 environment.before.note(note.clone());
             }
             environment.after.note(note);
@@ -321,6 +331,12 @@ impl Sign {
             Sign::OtherEnvironment => "this seems to be another environment",
             Sign::SameNodePort => "it had the same node port as another folder before the change",
             Sign::NotDeployed => "this does not seem to be deployed",
+            Sign::SimilarNames => {
+                return format!(
+                    "left out, because its names suggest another environment: {names}; if that runs in this cluster \
+                     too, list the folders in one kustomization"
+                );
+            }
             Sign::Untried => {
                 return format!(
                     "the change is tried with only one environment of the unchanged folders; to try it with {names}, \
@@ -334,6 +350,16 @@ impl Sign {
 
 fn name_units(units: &[&Compared]) -> Option<String> {
     listed(units.iter().map(|unit| unit.name.clone()))
+}
+
+/// The objects that the unit defines before or after the change, including those of Flux and Argo CD.
+fn list_identities(unit: &Compared) -> BTreeSet<[&str; 4]> {
+    let mut identities = BTreeSet::new();
+    for side in [&unit.before, &unit.after] {
+        identities.extend(definitions(side).into_keys());
+        identities.extend(side.instructions.iter().map(|instruction| instruction.object.identity()));
+    }
+    identities
 }
 
 fn list_node_ports(side: &Rendered) -> BTreeSet<i64> {
