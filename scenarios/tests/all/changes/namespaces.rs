@@ -107,6 +107,30 @@ fn the_folders_of_other_clusters_raise_no_alarm() {
 }
 
 #[test]
+fn an_assumption_names_each_environment_that_shares_it() {
+    let table = api::yaml_document(include_str!("namespaces.yaml")).unwrap();
+    let app = table["app"].as_str().unwrap().replace("NAMESPACE", "data").replace("NAME", "db");
+    let folder = Folder::outside_of_repositories();
+    for environment in ["dev", "prod", "staging"] {
+        folder.write(&format!("db/{environment}/all.yaml"), &app);
+    }
+    commit_all(&folder);
+    let with_priority = app.replace("affinity: {}", "priorityClassName: high");
+    folder.write("db/dev/all.yaml", &app.replace("replicas: 2", "replicas: 1"));
+    folder.write("db/prod/all.yaml", &with_priority);
+    folder.write("db/staging/all.yaml", &with_priority.replace("replicas: 2", "replicas: 3"));
+
+    folder.run(GATE);
+
+    let comment = folder.read("out/check/check.md");
+    let (_, assumptions) = comment.split_once("#### Assumed about its files").unwrap();
+    insta::assert_snapshot!(
+        assumptions.trim(),
+        @"- for db/prod, db/staging: other tools are assumed to provide what the change needs and lacks: priorityclass/high"
+    );
+}
+
+#[test]
 #[ignore = "needs helm"]
 fn with_real_helm_the_report_names_the_values_that_an_unchanged_chart_lacks() {
     check_group("charts");

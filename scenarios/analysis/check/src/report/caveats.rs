@@ -131,7 +131,8 @@ pub(super) fn list_assumptions_about_files(review: &Review) -> Vec<String> {
     for other in &review.other_environments {
         for line in &other.touched.assumed {
             if seen.insert(line) {
-                lines.push(format!("for {}: {line}", words::name_environment(other)));
+                let sharing = review.other_environments.iter().filter(|check| check.touched.assumed.contains(line));
+                lines.push(format!("for {}: {line}", names(sharing.map(words::name_environment))));
             }
         }
     }
