@@ -65,9 +65,6 @@ expect_code() {
   [ "$code" = "$1" ] || { printf 'error: wavetank %s has ended with %s\n%s\n' "${*:2}" "$code" "$output" >&2 && exit 1; }
 }
 
-# Answers and errors name files too.
-save_output() { "$program" "${@:2}" > "$1" 2>&1 < /dev/null || true; }
-
 make_project
 expect_code 0 run "$(path "my course/lab/01-controller-loop.rhai")" --format transcript,trace,svg,png,csv,html
 expect_code 0 run "$(path "my course/more/hpa-flapping.rhai")"
@@ -80,8 +77,9 @@ expect_code 0 book "$(path "my course/lab/2-controllers.md")" "$(path "my course
 sweep=(sweep "$(path "my course/more/quotas.rhai")" --set 'borrowing=false,true')
 expect_code 0 "${sweep[@]}" --seeds 1..2 --jobs 1 --out out/seeds
 expect_code 0 "${sweep[@]}" --compare
-save_output out/question.json what-if "$(path deploy/staging)" apply -k "$(path deploy/prod)" --json
+# Answers name files too. Standard error is not saved, because a slow run reports its progress there.
+"$program" what-if "$(path deploy/staging)" apply -k "$(path deploy/prod)" --json > out/question.json < /dev/null
 expect_code 0 new --tests-for "$(path deploy/prod)"
 
 echo 'kind: [' > deploy/base/web.yaml
-save_output out/error.txt check "$(path deploy/prod)"
+"$program" check "$(path deploy/prod)" > out/error.txt 2>&1 < /dev/null || true
