@@ -82,13 +82,10 @@ pub enum Fault {
         trouble: WebhookTrouble,
     },
     /// A fault of an application's pods.
-    #[doc(hidden)]
     Pods(std::sync::Arc<crate::pod_faults::PodFault>),
     /// Volumes grow, or their server does not answer.
-    #[doc(hidden)]
     Volume(std::sync::Arc<crate::volume_faults::VolumeFault>),
     /// A device of a node fails, so that its driver taints it.
-    #[doc(hidden)]
     Device { node: u32, name: Name },
 }
 

@@ -13,7 +13,6 @@ use crate::store::Store;
 
 /// Some pods. All but [`PodSet::Uid`] also have pods that are created later.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum PodSet {
     Uid(Uid),
     /// In a namespace.
@@ -24,7 +23,6 @@ pub enum PodSet {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct PodFault {
     pub pods: PodSet,
     /// What the script calls them.
@@ -33,7 +31,6 @@ pub struct PodFault {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum PodEffect {
     /// Each container is killed whenever it starts.
     Down,
@@ -51,7 +48,6 @@ pub enum PodEffect {
 
 /// The other end of a fault of the network.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub enum Peers {
     Anyone,
     Pods(PodSet),

@@ -6,7 +6,6 @@ pub use protocol::kubelet::storage::{WhenFull, Writing};
 use crate::pod_faults::PodSet;
 
 #[derive(Clone, Debug, PartialEq)]
-#[doc(hidden)]
 pub struct VolumeFault {
     pub volumes: VolumeSet,
     /// What the script calls them.
@@ -16,7 +15,6 @@ pub struct VolumeFault {
 
 /// Some volumes, also of pods that are created later.
 #[derive(Clone, Debug, PartialEq)]
-#[doc(hidden)]
 pub enum VolumeSet {
     Claim(Key),
     /// The volume that has this name in each of the pods.
@@ -26,7 +24,6 @@ pub enum VolumeSet {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[doc(hidden)]
 pub enum VolumeEffect {
     Grows(Writing),
     /// A mount hangs.

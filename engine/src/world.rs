@@ -28,7 +28,6 @@ mod custom;
 mod disks;
 mod entrances;
 mod etcd_link;
-#[doc(hidden)]
 pub mod evidence;
 mod extensions;
 pub mod faults;

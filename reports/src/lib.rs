@@ -21,15 +21,11 @@
 #![allow(rustdoc::broken_intra_doc_links)]
 
 mod choosing;
-#[doc(hidden)]
 pub mod csv;
-#[doc(hidden)]
 pub mod duration;
 pub mod error;
 mod layout;
-#[doc(hidden)]
 pub mod markup;
-#[doc(hidden)]
 pub mod output;
 mod painting;
 mod reading;
@@ -37,14 +33,11 @@ pub mod table;
 
 // Users name a module without its step.
 pub use choosing::{architecture, cascade, comparison, explanation, export, from_trace, pictures, player, story};
-#[doc(hidden)]
 pub use choosing::{drawing, object_graph};
-#[doc(hidden)]
 pub use layout::grid;
 pub use layout::{ranking, series, spread, timeline};
 pub use painting::{canvas, font, size, theme};
 pub use reading::account;
-#[doc(hidden)]
 pub use reading::history;
 
 pub use error::ReportError;

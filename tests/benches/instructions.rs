@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use std::process::{Command, ExitCode};
 
 use rayon::prelude::*;
+use script::{Options, Script, Unwatched};
 use serde::{Deserialize, Serialize};
-use wavetank::script::{Options, Script, Unwatched};
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::TraceLevel;
@@ -150,7 +150,7 @@ fn run_script((name, text): (&str, &str)) {
     let script = Script { name: name.into(), folder: Default::default(), text: text.into() };
     let until = Duration::from_secs(7_200).as_nanos();
     let settings = Vec::from_iter(text.contains("setting(").then(|| ("nodes".to_owned(), "10".to_owned())));
-    let run = wavetank::script::run(&script, &Options { until, settings, ..Options::default() }, Box::new(Unwatched));
+    let run = script::run(&script, &Options { until, settings, ..Options::default() }, Box::new(Unwatched));
     assert!(run.reports.is_empty(), "{name} has failed");
 }
 

@@ -5,9 +5,9 @@
 
 use std::path::{Path, PathBuf};
 
+use script::{Options, Run, Script, Unwatched};
 use serde_json::{Value, json};
-use wavetank::script::{Options, Run, Script, Unwatched};
-use wavetank::transcript::Kind;
+use simulation::transcript::Kind;
 use wavetank_tests::browser::Browser;
 
 /// Exit code when there is no browser.
@@ -90,7 +90,7 @@ fn run_with_losses() -> Run {
 fn run(script: &Script) -> Run {
     let mut options = Options::default();
     options.overrides.for_page = true;
-    let run = wavetank::script::run(script, &options, Box::new(Unwatched));
+    let run = script::run(script, &options, Box::new(Unwatched));
     let reports: String = run.reports.iter().map(|report| report.render(false)).collect();
     assert_eq!(reports, "");
     run
@@ -98,7 +98,7 @@ fn run(script: &Script) -> Run {
 
 /// Writes the page of a run and returns its address.
 fn write(run: &Run, page: &Path) -> String {
-    let html = wavetank::run_page::html(run, "</script><img src=x onerror=alert(0)>");
+    let html = artifacts::run_page::html(run, "</script><img src=x onerror=alert(0)>");
     std::fs::write(page, html.expect("charts").expect("a page")).expect("a writable folder");
     format!("file://{}", page.display())
 }

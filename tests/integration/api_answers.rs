@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde_json::{Value, json};
-use wavetank::session::{Exit, Overrides, Session};
+use simulation::session::{Exit, Overrides, Session};
 use wavetank_tests::http::{Client, Http};
 use wavetank_tests::kubectl_answers::words;
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use api::Asked;
 use api::endpoints::{self, Heading, Response, Route};
 use serde_json::{Value, json};
-use wavetank::session::{Overrides, Session};
+use simulation::session::{Overrides, Session};
 
 /// An API server without controllers, scheduler and nodes, as the recorded one was.
 struct Server {

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use wavetank::script::{Options, Run, Script, Unwatched};
+use script::{Options, Run, Script, Unwatched};
 
 /// Runs a script in a new folder that has the file `page.html`.
 fn run(name: &str, text: &str) -> Run {
@@ -12,7 +12,7 @@ fn run(name: &str, text: &str) -> Run {
     let path: PathBuf = folder.join("script.rhai");
     std::fs::write(&path, text).expect("a script");
     let script = Script::read(&path).unwrap_or_else(|problem| panic!("{problem}"));
-    let run = wavetank::script::run(&script, &Options::default(), Box::new(Unwatched));
+    let run = script::run(&script, &Options::default(), Box::new(Unwatched));
     std::fs::remove_dir_all(&folder).expect("the folder goes");
     let reports: Vec<String> = run.reports.iter().map(|report| report.render(false)).collect();
     assert_eq!(run.exit_code(), 0, "{reports:?}\n{}", run.transcript.text());

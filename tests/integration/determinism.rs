@@ -1,7 +1,7 @@
 //! A session is a value: a fork that continues gives the same result as an uninterrupted run.
 
 use serde_json::json;
-use wavetank::session::{Overrides, Session};
+use simulation::session::{Overrides, Session};
 
 const SECOND: u64 = 1_000_000_000;
 

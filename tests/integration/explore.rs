@@ -1,7 +1,7 @@
 //! `wavetank explore`: a planted race is found and reduced to a script that shows it on its own.
 
-use wavetank::explore::{Search, Smallest, prepare, search, shrink};
-use wavetank::script::{Options, Run, Script, Unwatched};
+use explore::{Search, Smallest, prepare, search, shrink};
+use script::{Options, Run, Script, Unwatched};
 
 /// The controller creates a second invoice if it dies between its two requests: about 10 ms.
 const RACE: &str = r#"
@@ -27,7 +27,7 @@ fn script(text: &str) -> Script {
 }
 
 fn run(text: &str) -> Run {
-    wavetank::script::run(&script(text), &Options::default(), Box::new(Unwatched))
+    script::run(&script(text), &Options::default(), Box::new(Unwatched))
 }
 
 /// Searches and shrinks on this number of threads.

@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde_json::json;
-use wavetank::session::{Overrides, Session};
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
-use wavetank_engine::scheduler::profile::Ties;
+use simulation::session::{Overrides, Session};
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::profile::Ties;
 use wavetank_tests::kubectl_answers::{self as answers, Case, Printed, Terminal};
 
 const CASES: &str = include_str!("../conformance/kubectl/recorded.jsonl");

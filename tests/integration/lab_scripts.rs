@@ -3,10 +3,10 @@
 
 use std::path::{Path, PathBuf};
 
-use wavetank::artifacts::{Charts, Format};
-use wavetank::charts::Drawings;
-use wavetank::script::{Options, Run, Script, Unwatched};
-use wavetank::snapshot::{Snapshot, difference};
+use artifacts::charts::Drawings;
+use artifacts::snapshot::{Snapshot, difference};
+use artifacts::{Charts, Format};
+use script::{Options, Run, Script, Unwatched};
 
 fn folder(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts").join(name)
@@ -31,7 +31,7 @@ fn files_in(name: &str, ending: &str) -> Vec<PathBuf> {
 
 fn run(path: &Path, options: &Options) -> Run {
     let script = Script::read(path).unwrap_or_else(|problem| panic!("{problem}"));
-    wavetank::script::run(&script, options, Box::new(Unwatched))
+    script::run(&script, options, Box::new(Unwatched))
 }
 
 fn trace(run: &Run) -> String {
@@ -133,7 +133,7 @@ fn a_snapshot_of_the_first_version_shows_another_outcome() {
     let mut script = Script::read(&path).expect("the script");
     assert!(script.text.contains("cpu: \"1500m\""));
     script.text = script.text.replace("cpu: \"1500m\"", "cpu: \"15\"");
-    let mut run = wavetank::script::run(&script, &recorded(), Box::new(Unwatched));
+    let mut run = script::run(&script, &recorded(), Box::new(Unwatched));
     let shown = compared(&path, &mut run).expect("the pod does not fit any more");
     assert!(shown.contains("pod controller-demo/web-… got no node, before worker-1"), "{shown}");
 }

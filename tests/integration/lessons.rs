@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use wavetank::charts::request::{Request, Sections};
-use wavetank::script::{Options, Run, Script, Unwatched};
+use figures::chart_request::{Request, Sections};
+use script::{Options, Run, Script, Unwatched};
 use wavetank_reports::canvas::Scene;
 use wavetank_reports::pictures::{Detail, Kind};
 use wavetank_reports::{Size, Theme};
@@ -14,7 +14,7 @@ const WEB: &str = r#"cluster(#{ nodes: 3 }); kubectl("create deployment web --im
 
 fn run(text: &str) -> Run {
     let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text.into() };
-    let run = wavetank::script::run(&script, &Options::default(), Box::new(Unwatched));
+    let run = script::run(&script, &Options::default(), Box::new(Unwatched));
     assert_eq!(run.reports.iter().map(|report| report.render(false)).collect::<String>(), "");
     run
 }

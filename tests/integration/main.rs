@@ -15,7 +15,6 @@ mod kubectl_answers;
 mod kubelet_timelines;
 mod lab_scripts;
 mod lessons;
-mod library;
 mod recorded_scenarios;
 mod reference;
 mod swarm;

@@ -10,7 +10,7 @@ fn the_script_reference_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/script.md");
     let stored = std::fs::read(&path).unwrap_or_default();
     assert!(
-        stored == wavetank::script::reference::markdown().as_bytes(),
+        stored == script::reference::markdown().as_bytes(),
         "docs/reference/script.md differs from the tables of functions; run tests/update.sh"
     );
 }
@@ -18,7 +18,7 @@ fn the_script_reference_is_up_to_date() {
 #[test]
 fn the_limits_are_those_of_the_tables() {
     assert!(
-        include_str!("../../docs/reference/limits.md") == wavetank::assumptions::markdown(),
+        include_str!("../../docs/reference/limits.md") == simulation::assumptions::markdown(),
         "docs/reference/limits.md differs from the tables of assumptions; run tests/update.sh"
     );
 }

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
-use wavetank::session::{Overrides, Session};
+use simulation::session::{Overrides, Session};
 
 const SECOND: u64 = 1_000_000_000;
 

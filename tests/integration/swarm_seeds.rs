@@ -2,7 +2,8 @@
 //! failure and recovery occurs.
 
 use rayon::prelude::*;
-use wavetank::swarm::{Options, Outcome, Summary, cluster, renewals, report, run, run_kept};
+use swarm::run::run;
+use swarm::{Options, Outcome, Summary, cluster, renewals, report, run_kept};
 use wavetank_engine::objects::Kind;
 
 /// The first and the last seed; each takes about a third of a second in an optimised build. The rarest events occur in

@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 use wavetank_engine::World;
-use wavetank_engine::apiserver::request::{
-    Answer, Body, DeleteOptions, Delivery, FieldValidation, ListOptions, Patch, Propagation, Request, Subresource,
-    Verb, WriteOptions,
-};
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Endpoint};
 use wavetank_engine::objects::patch::PatchType;
 use wavetank_engine::objects::{Key, Kind, Uid, json as api_json};
+use wavetank_engine::protocol::request::{
+    Answer, Body, DeleteOptions, Delivery, FieldValidation, ListOptions, Patch, Propagation, Request, Subresource,
+    Verb, WriteOptions,
+};
 
 #[derive(Clone, Debug, Default)]
 pub struct Http<'a> {

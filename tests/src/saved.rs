@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use inputs::files::UserFiles;
 use serde_json::{Value, json};
-use wavetank::session::{Overrides, Session};
+use simulation::session::{Overrides, Session};
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::hash_bytes;
 use wavetank_engine::objects::Uid;
@@ -70,7 +71,8 @@ pub fn setup(folder: &Path, objects: &[Value]) -> Setup {
     let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
     std::fs::write(folder.join("cluster.json"), list.to_string()).expect("a file");
     let overrides = Overrides { folder: folder.to_owned(), ..Overrides::default() };
-    wavetank::spec::setup(&json!({"from": "cluster.json"}), &overrides).expect("a saved cluster")
+    simulation::spec::setup(&json!({"from": "cluster.json"}), &overrides.context(&UserFiles::real()))
+        .expect("a saved cluster")
 }
 
 /// Runs a command of kubectl that has to succeed, with an object as its input.

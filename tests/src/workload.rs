@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use wavetank_engine::apiserver::request::{Body, Request, Subresource, Verb};
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::Endpoint;
 use wavetank_engine::objects::{Key, Kind};
+use wavetank_engine::protocol::request::{Body, Request, Subresource, Verb};
 
 /// The request that creates a Deployment with this number of replicas in the namespace `default`.
 pub fn deployment(replicas: usize) -> Request {

@@ -6,9 +6,9 @@
 use std::sync::Arc;
 
 use allocation_counter::{AllocationInfo, measure};
+use script::{Options, Script, Unwatched};
 use serde_json::{Value, json};
-use wavetank::script::{Options, Script, Unwatched};
-use wavetank::session::{Exit, Overrides, Session};
+use simulation::session::{Exit, Overrides, Session};
 use wavetank_engine::objects::{Key, Kind, Object};
 
 /// Accepted growth for ten times the objects: trees become a little deeper, tables a little wider.
@@ -249,7 +249,7 @@ fn scripts(what: &str, text: impl Fn(usize) -> String) -> Result<(), String> {
     let [few, many] = [100, 1_000].map(|count| {
         let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text(count) };
         let work = measure(|| {
-            let run = wavetank::script::run(&script, &Options::default(), Box::new(Unwatched));
+            let run = script::run(&script, &Options::default(), Box::new(Unwatched));
             assert_eq!(run.exit_code(), 0, "{}", run.transcript.text());
         });
         (work.count_total, work.bytes_total)

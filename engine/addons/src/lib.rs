@@ -9,6 +9,5 @@ pub mod proxy;
 pub mod stand_in;
 pub mod traffic;
 
-#[doc(hidden)]
 pub use self::cpu::sharing::divide_cpu;
 pub use self::cpu::sharing::max_cpu_of;

@@ -52,7 +52,6 @@ impl ApiServer {
 
     /// What a kubelet asks about its client: whether the user may use this subresource of the node. The error is that
     /// of invalid credentials.
-    #[doc(hidden)]
     pub fn allows_on_node(
         &self,
         user: &NamedUser,

@@ -47,13 +47,11 @@ pub(super) struct Checking {
 
 impl ApiServer {
     /// Whether the server has received SIGTERM, and is still serving.
-    #[doc(hidden)]
     pub fn is_shutting_down(&self) -> bool {
         self.is_shutting_down
     }
 
     /// Whether all health checks of the server succeed, provided that etcd answers.
-    #[doc(hidden)]
     pub fn is_up(&self, now: Instant) -> bool {
         !self.is_shutting_down && self.refuse_probe(now).is_none() && self.stores_heartbeats()
     }

@@ -57,7 +57,6 @@ impl ApiServer {
     }
 
     /// The same for the last of several renewals that were left out, for which admission has no rule.
-    #[doc(hidden)]
     pub fn plan_skipped_renewal(&self, request: &Request, setup: &Setup) -> Option<Renewal> {
         let Body::Object(wanted) = &request.body else { return None };
         let (Object::Lease(before), Object::Lease(wanted)) = (&**self.cache.get(Kind::Lease, &request.key)?, &**wanted)

@@ -47,7 +47,6 @@ pub fn acknowledgement() -> Answer {
     Answer::Json(Arc::default())
 }
 
-#[doc(hidden)]
 impl ApiServer {
     /// Whether a webhook or an admission policy has a rule for such writes, regardless of its selectors.
     pub fn has_admission_rule(&self, operation: &str, kind: Kind, subresource: &str) -> bool {

@@ -344,7 +344,6 @@ impl ApiServer {
     }
 
     /// The memory that the selected objects would take in a client, if that is more than `limit`. [bytes]
-    #[doc(hidden)]
     pub fn find_memory_above(
         &self,
         limit: u64,

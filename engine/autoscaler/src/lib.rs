@@ -54,7 +54,6 @@ pub fn process(settings: Settings) -> CustomProcess {
 
 impl Settings {
     /// The process of an autoscaler that does nothing while a higher percentage of the nodes is not ready.
-    #[doc(hidden)]
     pub fn process_halting_above(self, max_unready: usize) -> CustomProcess {
         process_of(Autoscaler { settings: self, max_unready })
     }

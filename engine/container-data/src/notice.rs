@@ -11,7 +11,6 @@ const FEATURE: &str = "feature";
 const STAND_IN: &str = "stand-in";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Notice {
     pub kind: NoticeKind,
     /// What has been printed for it, without the name of the program and the end of the line.
@@ -19,7 +18,6 @@ pub struct Notice {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum NoticeKind {
     /// The program or subcommand of this name is not simulated.
     Program(String),
@@ -44,28 +42,24 @@ impl Notice {
 
 impl HttpReply {
     /// Marks the body as the notice that this page is not simulated.
-    #[doc(hidden)]
     #[must_use]
     pub fn mark_not_simulated(self) -> Self {
         self.mark_notice(FEATURE)
     }
 
     /// Marks the body as the answer in the place of an image.
-    #[doc(hidden)]
     #[must_use]
     pub fn mark_stand_in(self) -> Self {
         self.mark_notice(STAND_IN)
     }
 
     /// `kind` is `feature` or `stand-in`, as in the rule `:notice` of a page.
-    #[doc(hidden)]
     #[must_use]
     pub fn mark_notice(mut self, kind: &str) -> Self {
         self.headers.push((HEADER.to_owned(), kind.to_owned()));
         self
     }
 
-    #[doc(hidden)]
     pub fn read_notice(&self) -> Option<Notice> {
         let (_, kind) = self.headers.iter().find(|(name, _)| name == HEADER)?;
         let kind = if kind == STAND_IN { NoticeKind::StandIn } else { NoticeKind::Feature };
@@ -73,7 +67,6 @@ impl HttpReply {
     }
 
     /// The headers that a client gets to see.
-    #[doc(hidden)]
     pub fn list_sent_headers(&self) -> impl Iterator<Item = &(String, String)> {
         self.headers.iter().filter(|(name, _)| !name.starts_with(':'))
     }

@@ -148,7 +148,6 @@ pub enum NetError {
     /// The certificate is not accepted, with the reason.
     Certificate(String),
     /// The client has begun a TLS handshake, and the server speaks plain HTTP.
-    #[doc(hidden)]
     NotTls,
 }
 

@@ -6,5 +6,4 @@ pub const AUTHORITIES: &str = ":authorities";
 /// TLS does not set it.
 pub const HANDSHAKE: &str = ":handshake";
 /// The error of a client in Go that sends HTTPS to a port without TLS.
-#[doc(hidden)]
 pub const NOT_TLS: &str = "http: server gave HTTP response to HTTPS client";

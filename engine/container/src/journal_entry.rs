@@ -4,7 +4,6 @@ use std::sync::{Mutex, PoisonError};
 
 /// Something that a command has done. Paths are absolute, and may contain `.` and `..`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum JournalEntry {
     /// A program has read the content or the size of a file.
     Read {
@@ -42,7 +41,6 @@ pub enum JournalEntry {
 
 /// How a program has written a file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum FileWrite {
     /// Nothing of an earlier content is left, as after `>`.
     Whole,

@@ -26,23 +26,19 @@ mod signal;
 mod streams;
 pub mod tools;
 
-#[doc(hidden)]
 pub use container_data::pattern;
 pub use container_data::tls;
 pub use container_data::{
     Address, Environment, Errno, Fd, Flavor, HttpReply, HttpRequest, NetError, Packet, Pid, Privileges, Protocol,
     Reply, Request, User,
 };
-#[doc(hidden)]
 pub use container_data::{Notice, NoticeKind};
 pub use filter::{Filtered, filter};
-#[doc(hidden)]
 pub use journal_entry::{FileWrite, JournalEntry};
 pub use node_view::{NodePort, NodeProcess, NodeView};
 pub use process_info::ProcessInfo;
 pub use runtime::container::{Container, Setup, Start};
 pub use runtime::neighbours::Neighbour;
-#[doc(hidden)]
 pub use runtime::notices::{Origin, ReportedNotice};
 pub use runtime::process::Disposition;
 pub use runtime::program::{Ended, Once, Program, Prompt, Step, Tool, Wait};
@@ -55,7 +51,6 @@ pub use streams::{Output, Read};
 pub use tools::applications::coredns::Corefile;
 
 /// The body of the reply to a request for which a pod's queue has no room.
-#[doc(hidden)]
 pub const QUEUE_IS_FULL: &[u8] = b"Service Unavailable\n";
 
 #[cfg(test)]

@@ -110,7 +110,6 @@ impl Controller for AttachDetachController {
     type Inputs = Inputs;
     type Outcome = Vec<Done>;
 
-    #[doc(hidden)]
     fn read_flags(&mut self, flags: &ManagerFlags) {
         self.waits_for_ever = !flags.forces_detach;
     }

@@ -56,13 +56,11 @@ pub trait Controller {
     const PERIOD: Option<Duration> = None;
 
     /// [`Controller::PERIOD`] with these flags.
-    #[doc(hidden)]
     fn period(_flags: &ManagerFlags) -> Option<Duration> {
         Self::PERIOD
     }
 
     /// Called when its process starts.
-    #[doc(hidden)]
     fn read_flags(&mut self, _flags: &ManagerFlags) {}
 
     /// The object that the trace shows for a key. Controllers whose keys don't name an object of their kind translate
@@ -77,7 +75,6 @@ pub trait Controller {
     type Outcome;
 
     /// Whether [`Controller::concerns`] is called for the changes of a kind.
-    #[doc(hidden)]
     fn handles(kind: Kind, _caches: &Caches) -> bool {
         Self::INFORMERS.contains(&kind)
     }
@@ -86,14 +83,12 @@ pub trait Controller {
     fn concerns(&mut self, kind: Kind, change: &Change, caches: &Caches, wake: &mut Wake<'_>);
 
     /// If only outcomes count: whether a dequeued key is not reconciled now. It has been `turns` times.
-    #[doc(hidden)]
     fn pause(&mut self, _key: &Key, _turns: u64, _view: View<'_>) -> Option<Pause> {
         None
     }
 
     /// A reconcile has only enqueued its key again, with the rate limit: whether all further ones will do the same
     /// until these inputs change.
-    #[doc(hidden)]
     fn rechecks_in_vain(_inputs: &Self::Inputs) -> bool {
         false
     }
@@ -105,14 +100,12 @@ pub trait Controller {
     fn tick(&mut self, _caches: &Caches, _wake: &mut Wake<'_>) {}
 
     /// The record of the change that a key is about to be reconciled for, if a timer has enqueued the key.
-    #[doc(hidden)]
     fn find_cause(&self, _key: &Key) -> Option<RecordId> {
         None
     }
 
     /// Whether further ticks would find nothing to do until a change reaches [`Controller::concerns`]. It is asked
     /// after a tick that has left no work, if only outcomes count.
-    #[doc(hidden)]
     fn can_sleep(&self, _caches: &Caches) -> bool {
         false
     }
@@ -138,7 +131,6 @@ pub trait Controller {
 }
 
 /// What happens to a periodic key instead of a reconcile.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub enum Pause {
     /// Nothing, until the controller enqueues it again.

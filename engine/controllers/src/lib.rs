@@ -218,7 +218,6 @@ impl ControllerManager {
     }
 
     /// Its side of the leader election, with the connection for that.
-    #[doc(hidden)]
     pub fn candidate(&mut self) -> Option<(&mut LeaderElection, &mut Connection)> {
         Some((self.election.as_mut()?, &mut self.connection))
     }
@@ -243,50 +242,31 @@ impl ControllerManager {
         &mut self.controllers.pod_autoscaler.controller_mut().custom_metrics
     }
 
-    #[doc(hidden)]
     pub fn let_autoscalers_sleep(&mut self, may_sleep: bool) {
         self.controllers.pod_autoscaler.controller_mut().may_sleep = may_sleep;
     }
 
     /// Whether Deployments that check for a past deadline may do so without events.
-    #[doc(hidden)]
     pub fn let_rechecks_rest(&mut self, may_rest: bool) {
         self.controllers.deployment.let_rechecks_rest(may_rest);
     }
 
-    #[doc(hidden)]
     pub fn wake_rechecks(&mut self, out: &mut Effects) {
         self.controllers.deployment.wake_rechecks(out);
     }
 
     /// Wakes all sleeping HorizontalPodAutoscalers.
-    #[doc(hidden)]
     pub fn wake_autoscalers(&mut self, out: &mut Effects) {
         self.controllers.pod_autoscaler.notify(out, HorizontalPodAutoscalerController::wake_all);
     }
 
     /// Wakes those that would read another usage of this pod.
-    #[doc(hidden)]
     pub fn usage_changed(&mut self, pod: &objects::ObjectMeta, out: &mut Effects) {
         self.controllers.pod_autoscaler.notify(out, |controller, wake| controller.pod_changed(pod, &self.caches, wake));
     }
 
     pub fn next_request(&self) -> u64 {
         self.connection.next()
-    }
-
-    /// Whether the controller of a ReplicaSet, DaemonSet or Job still expects pods that it will never observe, because
-    /// they were already being deleted when they arrived. The expectation expires after five minutes, but that alone
-    /// doesn't enqueue the key.
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn has_missed_pods(&self, kind: Kind, key: &Key) -> bool {
-        match kind {
-            Kind::ReplicaSet => self.controllers.replica_set.has_missed(key),
-            Kind::ReplicationController => self.controllers.replication_manager.has_missed(key),
-            Kind::DaemonSet => self.controllers.daemon_set.has_missed(key),
-            Kind::Job => self.controllers.job.has_missed(key),
-            _ => false,
-        }
     }
 
     /// The number of pods that the controller of a ReplicaSet, DaemonSet or Job has created but not seen in its cache,
@@ -368,7 +348,6 @@ impl ControllerManager {
     }
 
     /// Starts the informer of ResourceSlices, once the cluster has any. Upstream starts it with the others.
-    #[doc(hidden)]
     pub fn watch_slices(&mut self, out: &mut Effects) {
         let agent = Agent::ControllerManager(self.me());
         if self.leading()
@@ -519,7 +498,6 @@ impl ControllerManager {
     }
 
     /// Lets the node monitor assume that a node goes on renewing this Lease. False if it has not seen this version.
-    #[doc(hidden)]
     pub fn count_on_heartbeats(&mut self, lease: &objects::Lease) -> bool {
         let cached = self.caches.store(Kind::Lease).get(&lease.meta.key());
         cached.is_some_and(|cached| cached.meta().resource_version == lease.meta.resource_version)
@@ -527,7 +505,6 @@ impl ControllerManager {
     }
 
     /// Ends that. The node's last renewal has the timestamp `renewed`, and its last heartbeat arrived at `heard`.
-    #[doc(hidden)]
     pub fn watch_heartbeats(&mut self, node: &str, renewed: Instant, heard: Instant, out: &mut Effects) {
         self.controllers.node_lifecycle.controller_mut().watch_heartbeats(node, renewed, heard, out.now());
         self.controllers.node_lifecycle.resume_ticks(out);

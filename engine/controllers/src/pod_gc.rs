@@ -76,7 +76,6 @@ impl Controller for PodGarbageCollector {
     type Inputs = Inputs;
     type Outcome = ();
 
-    #[doc(hidden)]
     fn read_flags(&mut self, flags: &ManagerFlags) {
         self.threshold = flags.terminated_pods;
     }
@@ -125,7 +124,6 @@ impl Controller for PodGarbageCollector {
         }
     }
 
-    #[doc(hidden)]
     fn find_cause(&self, key: &Key) -> Option<RecordId> {
         if key.namespace.is_empty() { self.deletions.get(&key.name).copied() } else { None }
     }

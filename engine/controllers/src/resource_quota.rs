@@ -56,7 +56,6 @@ impl Controller for ResourceQuotaController {
     type Inputs = Arc<Object>;
     type Outcome = ();
 
-    #[doc(hidden)]
     fn period(flags: &ManagerFlags) -> Option<Duration> {
         Some(flags.quota_sync)
     }

@@ -68,7 +68,6 @@ impl<V: Value> Member<V> {
     }
 
     /// Whether it runs, and has no fault and no queue.
-    #[doc(hidden)]
     pub fn is_unhindered(&self, settings: &EtcdSettings, now: Instant) -> bool {
         self.running
             && self.pending.first().is_none_or(|oldest| now.since(oldest.since) < QUEUE)
@@ -96,24 +95,6 @@ impl<V: Value> Member<V> {
     /// The revision of the last event that a client's watch got; `None` if it has none, or it lacks events.
     pub fn last_event(&self, (endpoint, id): (Endpoint, u64)) -> Option<u64> {
         self.watchers.last_event(Client { endpoint, id, via: self.me, rpc: Rpc::Watch })
-    }
-
-    /// All three steps of a write at a member that is alone and [takes it](Self::takes_writes_beside). `watch` is the
-    /// id of the writer's own watch, for which no event is made.
-    #[deprecated(note = "call receive_beside, sync_beside and apply_beside, which also serve several members")]
-    pub fn write_beside(
-        &mut self,
-        (endpoint, id): (Endpoint, u64),
-        watch: u64,
-        (key, value): (Key, V),
-        arrival: Instant,
-        setup: (Seed, &EtcdSettings),
-        out: &mut impl Effects<V>,
-    ) -> Written<V> {
-        let put = Put::new(key, value);
-        let at = arrival + self.receive_beside((endpoint, id), setup);
-        let at = at + self.sync_beside(&put, at, setup, out);
-        self.apply_beside((put, &SharedWrite::default()), at, |client| client == (endpoint, watch), setup, out)
     }
 
     /// Counts the request for a write as a transaction of this client; returns the time to decode it.

@@ -49,7 +49,6 @@ pub struct Record {
 
 /// How fast a member removes compacted records.
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct CompactionPace {
     /// Records examined per step. – etcd: --compaction-batch-limit.
     pub batch: usize,

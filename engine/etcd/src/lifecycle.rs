@@ -96,7 +96,6 @@ impl<V: Value> Member<V> {
     }
 
     /// Makes a stopped member a cluster of one, with what it knows to be committed. – etcd: --force-new-cluster.
-    #[doc(hidden)]
     pub fn force_new_cluster(&mut self) {
         let mut members = self.store.members().clone();
         if members.get(self.me).is_some() {
@@ -107,7 +106,6 @@ impl<V: Value> Member<V> {
         }
     }
 
-    #[doc(hidden)]
     pub fn was_forced(&self) -> bool {
         self.was_forced
     }

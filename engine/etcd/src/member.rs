@@ -105,7 +105,6 @@ pub struct Member<V> {
 
 impl<V> Member<V> {
     /// Sets the flags that are not among the `EtcdSettings`.
-    #[doc(hidden)]
     #[inline]
     pub fn set_flags(&mut self, compaction_pace: crate::database::CompactionPace, max_learners: Option<usize>) {
         self.compaction_pace = compaction_pace;

@@ -202,12 +202,6 @@ impl<V: Value> Store<V> {
         self.log.back()
     }
 
-    /// The database records of the changes from revision `from` on.
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn records_from(&self, from: u64) -> impl Iterator<Item = Record> {
-        self.events_from(from).map(record_of)
-    }
-
     /// The same for the last write, which is never archived.
     pub(super) fn last_records(&self) -> impl Iterator<Item = Record> {
         self.recent_from(self.revision).map(record_of)

@@ -21,7 +21,6 @@ impl Instant {
     pub const NEVER: Instant = Instant(i64::MAX);
 
     /// The first instant after `now` that is one or more whole periods after this one.
-    #[doc(hidden)]
     pub fn next_period(self, period: Duration, now: Instant) -> Instant {
         self + period.times(now.since(self).0 / period.0.max(1) + 1)
     }

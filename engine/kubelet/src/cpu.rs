@@ -94,13 +94,11 @@ impl Kubelet {
     }
 
     /// Rises whenever a pod or its programs may have changed.
-    #[doc(hidden)]
     pub fn pods_version(&self) -> u64 {
         self.pods.version
     }
 
     /// Whether the CPU and memory of all programs stay the same until [`Kubelet::pods_version`] rises.
-    #[doc(hidden)]
     pub fn has_constant_usage(&self, now: Instant) -> bool {
         let containers = self.pods.values().flat_map(|worker| worker.containers());
         let mut hogs = containers.filter_map(|it| it.program.inside.as_deref()).flat_map(|it| it.container.hogs());

@@ -41,7 +41,6 @@ impl PodWorker {
 
 impl Kubelet {
     /// The devices on which programs have written much.
-    #[doc(hidden)]
     pub fn list_devices(&self, setup: &Setup, now: Instant) -> Vec<Fullness> {
         if !self.evictions.watches_disk || !self.has_large_files() {
             return Vec::new();

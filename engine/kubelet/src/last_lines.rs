@@ -43,7 +43,6 @@ impl LastLine {
 
 impl Kubelet {
     /// The lines that were kept, and the last lines of the init containers that still run.
-    #[doc(hidden)]
     pub fn list_last_lines(&self, now: Instant) -> Vec<LastLine> {
         let mut lines = self.last_lines.clone();
         for worker in self.pods.values() {

@@ -106,11 +106,9 @@ use std::sync::Arc;
 
 use self::admission::Offer;
 use self::eviction::Evictions;
-#[doc(hidden)]
 pub use self::fullness::Fullness;
 use self::images::Images;
 pub use self::images::any_tag;
-#[doc(hidden)]
 pub use self::needs::is_mounted;
 use self::node::NodeState;
 pub use self::node::{node_of, own_labels};
@@ -126,7 +124,6 @@ use self::state::workers::Workers;
 use self::state::{PodWorker, Stage};
 use self::static_pods::StaticPods;
 pub use self::static_pods::read as read_static_pod;
-#[doc(hidden)]
 pub use self::volumes_in_use::VolumesInUse;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant, Latency, Open};

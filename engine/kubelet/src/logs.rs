@@ -73,7 +73,6 @@ impl PodWorker {
 
 impl Kubelet {
     /// The notices in a container's run, or with `previous` in its previous run.
-    #[doc(hidden)]
     pub fn list_notices(&self, pod: Uid, container: &str, previous: bool) -> &[KeptNotice] {
         let Some(worker) = self.pods.get(&self.translate(pod)) else { return &[] };
         let Some(container) = worker.containers().find(|it| &*it.name == container) else { return &[] };
@@ -84,7 +83,6 @@ impl Kubelet {
     }
 
     /// Whether a container's log may lack lines, because its program is not simulated and no annotation has its output.
-    #[doc(hidden)]
     pub fn lacks_log(&self, pod: Uid, container: &str) -> bool {
         let Some(worker) = self.pods.get(&self.translate(pod)) else { return false };
         let Some((n, found)) = worker.containers().enumerate().find(|(_, it)| &*it.name == container) else {

@@ -92,7 +92,6 @@ impl Kubelet {
     }
 
     /// The path of a folder of the node to which programs have written much, or the name of such a volume.
-    #[doc(hidden)]
     pub fn find_large_folder(&self) -> Option<String> {
         let (path, _) = self.evictions.folders.iter().find(|(_, bytes)| **bytes > signed(LITTLE))?;
         let volume = path.strip_prefix("local/").and_then(|rest| rest.split_once('/'));

@@ -38,13 +38,11 @@ impl Kubelet {
         self.connection.next()
     }
 
-    #[doc(hidden)]
     pub fn process(&self) -> protocol::process::Process {
         protocol::process::Process::Kubelet(self.index)
     }
 
     /// The next process has other settings than the last.
-    #[doc(hidden)]
     pub fn read_limits(&mut self, setup: &Setup) {
         self.set_max_pods(None, setup);
         self.connection.reopen_with(setup.kubelet.api_requests);

@@ -28,7 +28,6 @@ use super::{Context, Kubelet, probes};
 
 impl Kubelet {
     /// The TCP ports on which other pods can reach a pod.
-    #[doc(hidden)]
     pub fn list_open_ports(&self, pod: Uid, now: Instant) -> BTreeSet<u16> {
         let mut open = BTreeSet::new();
         let Some(worker) = self.pods.get(&pod) else { return open };

@@ -77,7 +77,6 @@ impl Precedents {
     }
 
     /// The addresses of the saved pods and nodes.
-    #[doc(hidden)]
     pub fn addresses(&self) -> &BTreeSet<Ipv4Addr> {
         &self.0.addresses
     }
@@ -174,7 +173,6 @@ fn start(pod: &Pod, founded: Option<Instant>) -> Option<u64> {
 
 impl Kubelet {
     /// Whether a pod's workload is in the saved cluster.
-    #[doc(hidden)]
     pub fn has_precedent(&self, pod: &Pod) -> bool {
         self.precedents.knows(pod)
     }

@@ -19,7 +19,6 @@ impl Kubelet {
     }
 
     /// Like `add_standing_override`, and names the cause of the probes' results.
-    #[doc(hidden)]
     pub fn add_standing_override_for(&mut self, word: &Arc<StandingOverride>, cause: RecordId) {
         self.standing.retain(|(before, _)| !word.covers(before));
         self.standing.push((word.clone(), cause));

@@ -200,7 +200,6 @@ impl PodWorker {
 
 impl Kubelet {
     /// The container because of which a pod does not answer at a port. Behind a proxy, another one has that port.
-    #[doc(hidden)]
     pub fn find_silent_container(&self, pod: Uid, port: u16, setup: &Setup, now: Instant) -> Option<SilentContainer> {
         let worker = self.pods.get(&pod)?;
         let server = worker.owners(port.into()).last().copied().unwrap_or_else(|| worker.server_container());

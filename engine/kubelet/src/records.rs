@@ -27,7 +27,6 @@ pub struct MachineCauses {
 }
 
 impl Kubelet {
-    #[doc(hidden)]
     pub fn machine_causes(&mut self) -> &mut MachineCauses {
         &mut self.machine_causes
     }

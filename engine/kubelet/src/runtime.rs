@@ -28,7 +28,6 @@ impl Kubelet {
     }
 
     /// Puts an image into the container runtime's store without a pull. Returns whether the image is new there.
-    #[doc(hidden)]
     pub fn import_image(&mut self, image: &str, setup: &Setup, now: Instant) -> bool {
         let name = objects::pod_terms::with_tag(image);
         let is_new = !self.images.has(&name);

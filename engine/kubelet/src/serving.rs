@@ -147,7 +147,6 @@ impl PodWorker {
 
 impl Kubelet {
     /// The containers that have to be opened to know what `traffic` meets at a port of a pod.
-    #[doc(hidden)]
     pub fn containers_to_open(&self, pod: Uid, port: Port, setup: &Setup, now: Instant) -> Vec<Place> {
         let Some(worker) = self.pods.get(&pod).filter(|_| setup.kubelet.image_programs) else { return Vec::new() };
         let state = worker.port_state(port, &self.precedents, now);
@@ -165,7 +164,6 @@ impl Kubelet {
     }
 
     /// What `traffic` meets at a port of a pod, or of any pod that shares the node's address with it.
-    #[doc(hidden)]
     pub fn traffic_port(&self, pod: Uid, port: Port, setup: &Setup, now: Instant) -> TrafficPort {
         let Some(worker) = self.pods.get(&pod) else { return TrafficPort::NotListening };
         let check = |worker: &PodWorker| worker.traffic_port(port, &self.precedents, setup, now);

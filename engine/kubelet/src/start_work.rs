@@ -81,7 +81,6 @@ impl PodWorker {
 
 impl Kubelet {
     /// Counts the CPU time that starting programs have got since the last step.
-    #[doc(hidden)]
     pub fn count_start_work(&mut self, setup: &Setup, out: &mut Effects) {
         let is_running = self.running;
         let starting = self.pods.values().filter(|worker| worker.has_start_work());
@@ -92,7 +91,6 @@ impl Kubelet {
 
     /// Sets the speed of the starts until the next step. `pods` has each pod with its demand, and `shares` has what it
     /// gets. [10^-9 CPU]
-    #[doc(hidden)]
     pub fn set_start_speeds(&mut self, pods: &[(PodCpu, u64)], shares: &[u64], out: &mut Effects) {
         let now = out.now();
         let mut next = Instant::NEVER;

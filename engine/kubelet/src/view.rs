@@ -30,12 +30,6 @@ impl Kubelet {
         self.pods.get(&uid).is_some_and(|worker| worker.listening(now))
     }
 
-    /// Whether a pod accepts connections on `port` at `now`.
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn pod_listens_on(&self, uid: Uid, port: i32, now: Instant) -> bool {
-        u16::try_from(port).is_ok_and(|port| self.may_accept(uid, Port::tcp(port), now))
-    }
-
     /// The output of a container up to `now`, or with `previous` that of its previous run. [time, line]
     ///
     /// # Errors
@@ -140,14 +134,12 @@ impl Kubelet {
     }
 
     /// The memory of the node, and what the eviction manager finds to be left of it. [bytes]
-    #[doc(hidden)]
     pub fn node_memory(&self, setup: &Setup, now: Instant) -> (i64, i64) {
         let total = self.capacity(Signal::Memory, setup);
         (total, self.left(Signal::Memory, setup, now).unwrap_or(total))
     }
 
     /// The simulated processes in a container, besides its first one.
-    #[doc(hidden)]
     pub fn further_processes(&self, pod: Uid, container: &str) -> Vec<&ProcessInfo> {
         let found = self.pods.get(&pod).and_then(|worker| worker.containers().find(|it| &*it.name == container));
         let Some(inside) = found.and_then(|it| it.program.inside.as_deref()) else { return Vec::new() };
@@ -162,18 +154,6 @@ impl Kubelet {
     /// The number of its pods, if none of them can have a value in [`Kubelet::memory_by_pod`].
     pub fn pods_without_memory(&self) -> Option<usize> {
         (self.pods.totals().with_usage == 0).then(|| self.pods.len())
-    }
-
-    /// The next time at which a pod's memory usage exceeds `bytes`, if no container ends or starts before.
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn pod_memory_crosses(&self, uid: Uid, bytes: i64, now: Instant) -> Option<Instant> {
-        self.pods.get(&uid)?.memory_crosses(bytes, now)
-    }
-
-    /// The next time at which a pod's memory usage starts to change differently.
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn pod_memory_turns(&self, uid: Uid, now: Instant) -> Option<Instant> {
-        self.pods.get(&uid)?.memory_turns(now)
     }
 
     /// The memory usage of the n-th container of a pod, init containers first. [bytes]

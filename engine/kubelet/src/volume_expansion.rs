@@ -40,7 +40,6 @@ pub(super) enum Step {
 
 impl Kubelet {
     /// Before a process starts: finds the expansions that began without it. `stored` looks a claim up.
-    #[doc(hidden)]
     pub fn find_expansions(&mut self, stored: &dyn Fn(&Key) -> Option<Arc<Object>>) {
         let claims = self.pods.values().flat_map(|worker| pod_claims::of(worker.pod()));
         let claims = Vec::from_iter(claims.filter_map(|claim| stored(&claim.key)));

@@ -73,7 +73,6 @@ impl VolumesInUse {
 
 impl Kubelet {
     /// Takes over the mounts of a saved node.
-    #[doc(hidden)]
     pub fn adopt_volumes(&mut self, volumes: VolumesInUse) {
         self.volumes_in_use = volumes;
     }

@@ -35,7 +35,6 @@ impl<'a> Disk<'a> {
     }
 
     /// Its name among the `volumesInUse` of a node. Kubernetes: GetUniqueVolumeName.
-    #[doc(hidden)]
     pub fn unique_name(&self) -> String {
         format!("kubernetes.io/csi/{}^{}", self.driver, self.handle)
     }

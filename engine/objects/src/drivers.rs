@@ -12,7 +12,6 @@ use super::labels::{HOSTNAME, ZONE, ZONE_BETA};
 
 /// The nodes that reach a volume.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Reach {
     Anywhere,
     /// Those of the zone in which it was created.

@@ -59,7 +59,6 @@ pub struct NodeImage {
     pub size: u64,
 }
 
-#[doc(hidden)]
 impl Node {
     pub const ARCHITECTURE_LABEL: &str = "kubernetes.io/arch";
     pub const X86: &str = "amd64";
@@ -69,7 +68,6 @@ impl Node {
     }
 }
 
-#[doc(hidden)]
 impl NodeStatus {
     /// The disks that the kubelet has mounted or is about to mount, in order.
     pub fn volumes_in_use(&self) -> impl Iterator<Item = &str> {

@@ -182,7 +182,6 @@ pub struct ContainerStatus {
     pub started: bool,
     pub restarts: i32,
     /// The user of its first process; `None` before the container exists.
-    #[doc(hidden)]
     pub user: Option<Arc<api::LinuxContainerUser>>,
 }
 
@@ -195,7 +194,6 @@ pub enum ContainerState {
 }
 
 /// A container that ran this long restarts without back-off.
-#[doc(hidden)]
 pub const CRASH_LOOP_FORGOTTEN: Duration = Duration::from_secs(600);
 
 impl Pod {
@@ -215,7 +213,6 @@ impl Pod {
 
     /// Whether a container of the pod waits in a crash loop. For the first minute of a back-off, its status usually
     /// shows the exit and not `CrashLoopBackOff`. Only the first exit after ten quiet minutes has no back-off.
-    #[doc(hidden)]
     pub fn is_in_crash_loop(&self, container: &ContainerStatus) -> bool {
         match (&container.state, &container.last) {
             (ContainerState::Waiting { reason, .. }, _) => &**reason == "CrashLoopBackOff",

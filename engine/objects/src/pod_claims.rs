@@ -39,7 +39,6 @@ pub fn of_spec(namespace: &Name, pod: &str, spec: &api::PodSpec) -> impl Iterato
 }
 
 /// The claim behind one volume of a pod.
-#[doc(hidden)]
 pub fn of_volume(pod: &Pod, volume: &api::Volume) -> Option<Key> {
     Some(Key { namespace: pod.meta.namespace.clone(), name: find_name(&pod.meta.name, volume)? })
 }

@@ -46,7 +46,6 @@ pub struct PodTerms {
     /// Names of the PersistentVolumeClaims, in the order of the volumes.
     pub claims: Arc<[Name]>,
     /// Whether it has generic ephemeral volumes, whose claims are not in `claims`.
-    #[doc(hidden)]
     pub has_ephemeral_volumes: bool,
     /// Number of init and app containers.
     pub containers: u32,

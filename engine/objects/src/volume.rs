@@ -51,7 +51,6 @@ pub fn requested(claim: &PersistentVolumeClaim) -> i64 {
 }
 
 /// The size of the file system behind a claim: its capacity, which follows an expansion, or else its request. [bytes]
-#[doc(hidden)]
 pub fn find_size(claim: &Claim) -> Option<u64> {
     let capacity = storage(claim.api.status.as_ref().and_then(|status| status.capacity.as_ref()));
     let size = if capacity > 0 { capacity } else { requested(&claim.api) };

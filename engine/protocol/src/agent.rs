@@ -59,12 +59,9 @@ pub enum Agent {
     IngressController,
     EndpointSliceMirroringController,
     EphemeralVolumeController,
-    #[doc(hidden)]
     ExpandController,
     /// The resizers of all CSI drivers.
-    #[doc(hidden)]
     VolumeResizer,
-    #[doc(hidden)]
     DeviceTaintEvictionController,
 }
 
@@ -73,12 +70,10 @@ impl Agent {
     const REAL_PROGRAMS: u32 = 1_000_000_000;
 
     /// The n-th real program of a page, such as helm.
-    #[doc(hidden)]
     pub const fn real_program(number: u32) -> Agent {
         Agent::Kubectl(Agent::REAL_PROGRAMS + number)
     }
 
-    #[doc(hidden)]
     pub const fn is_real_program(self) -> bool {
         matches!(self, Agent::Kubectl(Agent::REAL_PROGRAMS..))
     }

@@ -85,16 +85,13 @@ pub enum ApiServerEvent {
     /// An object of this kind extends the API: a CRD, an APIService or a webhook configuration.
     Extend(Kind),
     /// A health check by the kubelet that runs the server's pod.
-    #[doc(hidden)]
     Probe {
         which: ProbeKind,
         path: Arc<str>,
     },
     /// SIGTERM for a server with a `shutdown-delay-duration`.
-    #[doc(hidden)]
     BeginShutdown,
     /// That delay is over.
-    #[doc(hidden)]
     EndShutdown,
 }
 

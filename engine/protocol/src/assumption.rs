@@ -7,7 +7,6 @@ use objects::{Key, Kind};
 
 /// What is not simulated.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[non_exhaustive]
 pub enum AssumptionKind {
     /// An image that is not in the table.
     UnknownImage,
@@ -156,34 +155,24 @@ pub enum AssumptionKind {
     /// A file of jobs has a column that is not read.
     UnreadColumn,
     /// The process IDs of a node are limited, and processes that are not counted would make a difference.
-    #[doc(hidden)]
     ProcessIds,
     /// A client would check the certificate of a pod.
-    #[doc(hidden)]
     PodCertificate,
     /// A program asks for the architecture of a node that is not labelled as x86. The subject is the node's name.
-    #[doc(hidden)]
     Architecture,
     /// An image starts on a node of an architecture for which it may not be built.
-    #[doc(hidden)]
     ImageArchitecture,
     /// A client of the API is served with the token of a ServiceAccount that was deleted.
-    #[doc(hidden)]
     ClientToken,
     /// The objects that a client of the API reads may not fit in its memory.
-    #[doc(hidden)]
     ClientMemory,
     /// A container with a device misses a program or a file that the device's driver could have brought.
-    #[doc(hidden)]
     DriverFile,
     /// The clock of a real controller differs from that of the cluster.
-    #[doc(hidden)]
     ControllerClock,
     /// A column of a file of jobs has no unit, and its numbers may not have the usual one.
-    #[doc(hidden)]
     ColumnUnit,
     /// A file of jobs says when they ended, but not when they started.
-    #[doc(hidden)]
     JobStart,
 }
 
@@ -211,11 +200,6 @@ impl AssumptionKind {
             detail: String::new(),
             image: String::new(),
         }
-    }
-
-    #[deprecated(note = "use `about`")]
-    pub fn taken(self, object: String) -> AssumptionReport {
-        self.about(object)
     }
 }
 

@@ -78,7 +78,6 @@ impl Call {
     }
 
     /// Records a step of an expansion in the status of a claim.
-    #[doc(hidden)]
     pub fn mark_expansion(claim: &Claim, mark: Mark, now: Instant) -> Self {
         let patch = Patch::Json(PatchType::Merge, Arc::new(mark.patch(claim, now)));
         Call::patch(Kind::PersistentVolumeClaim, claim.meta.key(), patch).of(Subresource::Status)

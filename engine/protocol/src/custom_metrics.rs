@@ -107,7 +107,6 @@ impl CustomMetrics {
     }
 
     /// Whether the answer to a query stays the same from now on.
-    #[doc(hidden)]
     pub fn is_constant(&self, query: &Query, now: Instant) -> bool {
         let mut all = self.series.get(&query.metric).into_iter().flatten();
         all.all(|(series, began)| series.curve.corner(now.since(*began)).is_none())

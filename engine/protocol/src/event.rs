@@ -72,7 +72,6 @@ pub enum Event {
     /// The supervisor restarts a process.
     Restart(Process),
     /// A timer of a restart: checks whether the old process has ended, so that the new process can start.
-    #[doc(hidden)]
     StartAgain(Process),
     /// A kubelet reports the state of the container in which a process of the cluster runs.
     Component(Process, ContainerStep),

@@ -17,7 +17,6 @@ use kernel::Duration;
 pub const MAX_UNSCHEDULABLE: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Flags {
     pub manager: ManagerFlags,
     pub manager_election: Election,
@@ -25,14 +24,12 @@ pub struct Flags {
     pub workers: BTreeMap<Agent, usize>,
     pub max_unschedulable: Duration,
     /// Whether the scheduler repeats searches for devices and failed attempts whose result it knows. Only tests set it.
-    #[doc(hidden)]
     pub every_search: bool,
     pub api_server: ApiServerFlags,
     pub compaction: etcd::database::CompactionPace,
     /// `None`: etcd's default.
     pub max_learners: Option<usize>,
     /// Whether a member of etcd starts as a cluster of one.
-    #[doc(hidden)]
     pub forces_new_cluster: bool,
     pub kubelet: KubeletFlags,
     pub proxy: ProxyFlags,
@@ -45,7 +42,6 @@ pub struct Flags {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct ManagerFlags {
     /// Requests per second of each controller, and their burst. A rate of 0 means no limit.
     pub api_requests: (u32, u32),
@@ -63,7 +59,6 @@ pub struct ManagerFlags {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct NodeMonitorFlags {
     pub period: Duration,
     pub grace: Duration,
@@ -80,7 +75,6 @@ pub struct NodeMonitorFlags {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct AutoscalerFlags {
     pub period: Duration,
     pub downscale_stabilization: Duration,
@@ -90,7 +84,6 @@ pub struct AutoscalerFlags {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct ApiServerFlags {
     pub request_timeout: Duration,
     /// Minimum time of a watch whose client sets none.
@@ -104,15 +97,12 @@ pub struct ApiServerFlags {
     /// The first and the last node port.
     pub node_ports: [i32; 2],
     /// Time for which the server goes on serving after SIGTERM, while `/readyz` fails.
-    #[doc(hidden)]
     pub shutdown_delay: Duration,
     /// Share of the requests after which the client has to open a new connection.
-    #[doc(hidden)]
     pub goaway_chance: f64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct KubeletFlags {
     pub lease_seconds: i32,
     pub sync_frequency: Duration,
@@ -121,7 +111,6 @@ pub struct KubeletFlags {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct ProxyFlags {
     /// Requests per second, and their burst.
     pub api_requests: (u32, u32),

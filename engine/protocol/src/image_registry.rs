@@ -29,7 +29,6 @@ pub struct Registries {
     downloads: BTreeMap<Name, Instant>,
 }
 
-#[doc(hidden)]
 pub use crate::setup::Login;
 
 /// The scope of a fault.
@@ -158,7 +157,6 @@ impl Registries {
     }
 
     /// An image of a scope that a node is downloading.
-    #[doc(hidden)]
     pub fn running_pull(&self, scope: &Scope, now: Instant) -> Option<&Name> {
         let running = self.downloads.iter().filter(|(_, end)| **end > now);
         running.map(|(image, _)| image).find(|image| scopes_of(image).contains(scope))

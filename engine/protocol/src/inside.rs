@@ -42,15 +42,30 @@ pub enum InsideEvent {
     /// The reply to a request.
     Answer(Caller, Reply),
     /// An HTTP request arrives at a pod.
-    Arrive { node: u32, pod: Uid, port: u16, request: HttpRequest, from: Caller },
+    Arrive {
+        node: u32,
+        pod: Uid,
+        port: u16,
+        request: HttpRequest,
+        from: Caller,
+    },
     /// The first packet of a socket with this number arrives at a pod.
-    Connect { node: u32, pod: Uid, port: u16, from: Place, socket: u64 },
+    Connect {
+        node: u32,
+        pod: Uid,
+        port: u16,
+        from: Place,
+        socket: u64,
+    },
     /// An API server calls a webhook.
     Post(crate::webhook::Post),
     /// A command of `kubectl exec` begins.
     Command(Command),
     /// Input for a command that stays open; `None` at its end.
-    Input { of: CommandId, data: Option<Vec<u8>> },
+    Input {
+        of: CommandId,
+        data: Option<Vec<u8>>,
+    },
     /// The client of a streamed command has closed the connection.
     HungUp(CommandId),
     /// What streamed commands send to their clients outside the cluster, by the numbers of the commands.
@@ -60,26 +75,29 @@ pub enum InsideEvent {
     /// The content of a volume that outlives its pods has changed.
     Keep(Name, Arc<Tree>),
     /// A client outside the cluster opens a TCP connection, with this number, to a port of a pod.
-    OpenTunnel { number: u64, node: u32, pod: Uid, port: u16 },
+    OpenTunnel {
+        number: u64,
+        node: u32,
+        pod: Uid,
+        port: u16,
+    },
     /// It sends a packet on that connection.
     TunnelPacket(u64, Packet),
-    #[doc(hidden)]
     Volume(VolumeEvent),
     /// Time to divide the CPU of this node, on which programs are starting.
-    #[doc(hidden)]
     ShareCpu(u32),
     /// Time to see which components of the control plane may fail their probes.
-    #[doc(hidden)]
     CheckComponents,
     /// A kubelet probes such a component.
-    #[doc(hidden)]
     Probe(ComponentProbe),
     /// The result of that probe.
-    #[doc(hidden)]
-    Probed { process: Process, which: ProbeKind, outcome: Outcome },
+    Probed {
+        process: Process,
+        which: ProbeKind,
+        outcome: Outcome,
+    },
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub enum VolumeEvent {
     /// A kubelet mounts the volumes of a pod.

@@ -46,13 +46,11 @@ pub struct NodeSpec {
     /// Maximum number of volumes, by CSI driver.
     pub volume_limits: Vec<(Name, u32)>,
     /// What the node's drivers publish for dynamic resource allocation.
-    #[doc(hidden)]
     pub devices: Option<Arc<NodeDevices>>,
 }
 
 /// The devices of a machine, and of each machine that is made like it.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[doc(hidden)]
 pub struct NodeDevices {
     /// The node that is named in the slices. Empty if the devices come from a description.
     pub origin: Name,

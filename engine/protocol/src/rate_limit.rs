@@ -11,9 +11,6 @@
 use crate::backoff::ItemBackoff;
 use kernel::{Duration, Instant};
 
-/// Default QPS and burst of client-go.
-#[deprecated(note = "the simulator does not use it")]
-pub const CLIENT_DEFAULT: (u32, u32) = (5, 10);
 /// QPS and burst of kube-controller-manager's clients.
 pub const CONTROLLER_MANAGER: (u32, u32) = (20, 30);
 /// QPS and burst of a kubelet.

@@ -146,13 +146,11 @@ pub struct WriteOptions {
     /// How often the client has sent it before, and got 429.
     pub retries: u8,
     /// For the trace only.
-    #[doc(hidden)]
     pub throttling: Option<Throttling>,
 }
 
 /// The wait of a request for the rate limit of its client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[doc(hidden)]
 pub struct Throttling {
     pub wait: Duration,
     /// The limit. [requests per second]
@@ -266,13 +264,11 @@ pub enum Patch {
         finalizers: Arc<[Name]>,
     },
     /// Adds a controller to the present owners; rejected if the object has another one.
-    #[doc(hidden)]
     Adopt {
         uid: Uid,
         adoption: Box<Adoption>,
     },
     /// Replaces the taints; rejected unless they are still those that were read.
-    #[doc(hidden)]
     SwapTaints {
         read: Arc<[Taint]>,
         taints: Arc<[Taint]>,
@@ -281,7 +277,6 @@ pub enum Patch {
 
 /// What a controller writes into an object that it takes over.
 #[derive(Clone, PartialEq, Debug)]
-#[doc(hidden)]
 pub struct Adoption {
     pub controller: OwnerReference,
     /// An owner to remove in the same write.

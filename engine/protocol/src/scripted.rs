@@ -35,7 +35,6 @@ pub trait Scripts: Debug + Send + Sync {
     }
 
     /// A periodic reconcile has just changed nothing: until when it would go on like that, if the caches stay the same.
-    #[doc(hidden)]
     fn idle_until(&self, _kind: Kind, _caches: &Caches, _memory: &Value, _now: Instant) -> Option<Instant> {
         None
     }
@@ -232,7 +231,6 @@ pub struct SeenNode {
     pub requested: CpuMemory,
     /// Sum of the pods' requests for other resources.
     pub requested_others: Arc<[(Name, i64)]>,
-    #[doc(hidden)]
     pub devices: Arc<dyn SeenDevices>,
 }
 
@@ -241,7 +239,6 @@ impl std::panic::UnwindSafe for SeenNode {}
 impl std::panic::RefUnwindSafe for SeenNode {}
 
 /// The scheduler's view of all devices. Few plugins ask for it, so it is read only when they do.
-#[doc(hidden)]
 pub trait SeenDevices: std::fmt::Debug + Send + Sync {
     /// The free part of each card of a class that a node reaches, from 0 to 1.
     fn list_free_shares(&self, node: &SeenNode, class: &str) -> Vec<f64>;

@@ -42,10 +42,8 @@ pub struct Setup {
     /// Whether only etcd runs: no API server, no nodes.
     pub only_etcd: bool,
     /// Whether only the scheduler runs once the cluster has started. The host of the run then sends it its events.
-    #[doc(hidden)]
     pub only_scheduler: bool,
     /// The price of a node for an hour, by its instance type. [millionths]
-    #[doc(hidden)]
     pub prices: BTreeMap<Name, u64>,
     /// Whether only etcd and the API server run, without the admission plugin ServiceAccount, as with envtest.
     pub bare: bool,
@@ -82,25 +80,19 @@ pub struct Setup {
     /// s.
     pub provisioning: Duration,
     /// Which nodes reach the volumes of drivers, where that differs from what is known.
-    #[doc(hidden)]
     pub storage_drivers: objects::drivers::Reaches,
     pub kubelet: KubeletConfiguration,
     /// What an administrator has set for the components.
-    #[doc(hidden)]
     pub flags: Flags,
     /// Image sizes by name with tag, or by repository. [bytes]
     pub image_sizes: BTreeMap<Name, u64>,
     /// The registries that ask for a login, by their host, or by the beginning of their images' full names.
-    #[doc(hidden)]
     pub private_registries: BTreeMap<Name, Login>,
     /// Whether a script has let a volume grow or its server fail, so that kubelets ask about every volume.
-    #[doc(hidden)]
     pub has_volume_faults: bool,
     /// The devices of the machines that autoscalers may add, whose classes are installed from the start.
-    #[doc(hidden)]
     pub ordered_devices: Vec<Arc<crate::machines::NodeDevices>>,
     /// The names of the devices that a fault has broken, for each node that has ever had one.
-    #[doc(hidden)]
     pub failed_devices: BTreeMap<u32, Vec<Name>>,
     /// Processes of custom controllers; at most [`MAX_REPLICAS`].
     pub custom: Vec<CustomProcess>,
@@ -112,7 +104,6 @@ pub struct Setup {
     pub takes_over: Duration,
     /// Custom resources that these objects refer to but lack, by the name of their kind and their key, with their
     /// replicas if a budget or an autoscaler shows that they have a scale.
-    #[doc(hidden)]
     pub unsaved_scales: Arc<BTreeMap<(Name, objects::Key), Option<i32>>>,
     pub services: ServiceNetwork,
     pub network: NetworkSettings,
@@ -141,7 +132,6 @@ impl Setup {
     }
 
     /// Whether the nodes stand for those of a real cluster, which was saved or derived from its manifests.
-    #[doc(hidden)]
     pub fn describes_real_nodes(&self) -> bool {
         !self.objects.is_empty() || self.kubelet.programs_work
     }
@@ -432,7 +422,6 @@ impl Setup {
 }
 
 /// What a private registry asks for.
-#[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Login {
     pub user: Name,

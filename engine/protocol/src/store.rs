@@ -70,14 +70,7 @@ impl Store {
         all.take_while(|(key, _)| key.namespace == *namespace).map(|(_, object)| object).filter(matches).collect()
     }
 
-    /// The first PodDisruptionBudget that selects a pod.
-    #[deprecated(note = "several budgets can select a pod")]
-    pub fn budget_of(&self, pod: &ObjectMeta) -> Option<&Key> {
-        self.budgets_of(pod).first().copied()
-    }
-
     /// The PodDisruptionBudgets that select a pod, in key order.
-    #[doc(hidden)]
     pub fn budgets_of(&self, pod: &ObjectMeta) -> Vec<&Key> {
         let index = self.by_selector.get_or_init(|| {
             let all = self

@@ -31,7 +31,6 @@ pub enum TrafficEvent {
     /// Of the servers in pods.
     Work(WorkEvent),
     /// An entrance of a Service adds or removes a target, or a fault has changed which targets answer.
-    #[doc(hidden)]
     Targets,
 }
 

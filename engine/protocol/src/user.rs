@@ -23,7 +23,6 @@ pub struct User {
     /// The claims of its token, whose signature has been checked.
     pub claims: Option<Arc<Value>>,
     /// The last moment at which its client certificate is valid. [s since the Unix epoch]
-    #[doc(hidden)]
     pub certificate_end: Option<i64>,
     /// The user who acts as this one, unless that is the administrator.
     pub impersonator: Option<Arc<Impersonator>>,

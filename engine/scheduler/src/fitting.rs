@@ -89,7 +89,6 @@ impl Fitting {
     }
 
     /// Adds a pod to a node on which it fits, and gives it devices there.
-    #[doc(hidden)]
     pub fn add_pod(&mut self, node: &Name, pod: Arc<PodInfo>) {
         let nodes = self.cache.nodes();
         if let Some(plugin) = plugins::prepare_devices(&pod, &self.profile, &self.cache)
@@ -103,7 +102,6 @@ impl Fitting {
     }
 
     /// Takes a pod off its node, and frees its devices.
-    #[doc(hidden)]
     pub fn remove_pod(&mut self, node: &str, pod: Uid) -> Option<Arc<PodInfo>> {
         let pod = self.cache.remove_pod(node, pod)?;
         self.release_devices(&pod);
@@ -111,7 +109,6 @@ impl Fitting {
     }
 
     /// Puts a removed pod back, with the devices that it had.
-    #[doc(hidden)]
     pub fn restore_pod(&mut self, node: &Name, pod: Arc<PodInfo>) {
         for claim in self.released.remove(&pod.uid).into_iter().flatten() {
             self.cache.devices_mut().set_claim(&claim.meta.key(), Some(&claim));
@@ -120,7 +117,6 @@ impl Fitting {
     }
 
     /// Gives a node that does not exist yet the devices of its machine.
-    #[doc(hidden)]
     pub fn set_devices(&mut self, node: &str, devices: Option<&NodeDevices>) {
         if devices.is_some() || self.cache.devices.has_slices_of(node) {
             let slices = devices.map_or_else(Vec::new, |devices| devices.list_slices(node));
@@ -129,7 +125,6 @@ impl Fitting {
     }
 
     /// Whether an empty node would have devices for all these pods.
-    #[doc(hidden)]
     pub fn would_have_devices(&self, terms: &NodeTerms, machine: Option<&NodeDevices>, pods: &[Arc<PodInfo>]) -> bool {
         let node = NodeInfo::unknown("imagined/devices".into());
         let mut devices = Arc::new(self.cache.devices.select_for(pods));
@@ -156,7 +151,6 @@ impl Fitting {
     }
 
     /// The first of all nodes that would take a pod, among those that `wanted` accepts.
-    #[doc(hidden)]
     pub fn find_first(&mut self, pod: &PodInfo, wanted: &dyn Fn(&str) -> bool) -> Option<Name> {
         self.search(pod, wanted, 0).map(|(_, name)| name)
     }

@@ -73,17 +73,14 @@ pub enum ClusterEvent {
         added: bool,
     },
     /// A ResourceClaim was added, or its status changed. `frees`: it has given up devices.
-    #[doc(hidden)]
     DeviceClaimChanged {
         key: Key,
         added: bool,
         frees: bool,
     },
-    #[doc(hidden)]
     DeviceClassChanged {
         added: bool,
     },
-    #[doc(hidden)]
     SliceChanged {
         added: bool,
     },

@@ -162,23 +162,19 @@ impl Scheduler {
     }
 
     /// Stops building trace records, for a run that has no trace. The requests stay the same.
-    #[doc(hidden)]
     pub fn disable_trace(&mut self) {
         self.is_traced = false;
     }
 
     /// Says whether the cluster may have CSINodes. They are not watched before that.
-    #[doc(hidden)]
     pub fn set_has_csi_nodes(&mut self, has_csi_nodes: bool) {
         self.has_csi_nodes = has_csi_nodes;
     }
 
-    #[doc(hidden)]
     pub fn steer(&mut self, steering: Arc<Steering>) {
         self.steering = Some(steering);
     }
 
-    #[doc(hidden)]
     pub fn steering(&self) -> Option<&Steering> {
         self.steering.as_deref()
     }
@@ -282,7 +278,6 @@ impl Scheduler {
     }
 
     /// Its side of the leader election, with the connection for that.
-    #[doc(hidden)]
     pub fn candidate(&mut self) -> (&mut LeaderElection, &mut Connection) {
         (&mut self.leader, &mut self.connection)
     }

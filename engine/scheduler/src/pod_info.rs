@@ -33,7 +33,6 @@ pub struct PodInfo {
     /// `status.nominatedNodeName`.
     pub nominated: Option<Name>,
     /// The claims behind its `resourceClaims`; `None` if it has none.
-    #[doc(hidden)]
     pub device_claims: Option<Arc<[ClaimName]>>,
 }
 

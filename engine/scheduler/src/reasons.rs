@@ -57,16 +57,12 @@ pub enum Reason {
     /// NodeVolumeLimits: the node has its maximum number of a driver's volumes.
     VolumeCount,
     /// DynamicResources: a claim has devices that the node does not reach.
-    #[doc(hidden)]
     ClaimElsewhere,
     /// DynamicResources: the node lacks devices, and one of its pools is invalid.
-    #[doc(hidden)]
     InvalidPools,
     /// DynamicResources: the search has taken too long, which ends the cycle.
-    #[doc(hidden)]
     DeviceTimeout,
     /// DynamicResources: the search has met an error, which ends the cycle.
-    #[doc(hidden)]
     DeviceError,
 }
 

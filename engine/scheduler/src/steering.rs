@@ -14,9 +14,7 @@ use objects::labels::{ZONE, ZONE_BETA};
 use objects::{Key, Name};
 
 /// Without homes and crowded nodes, the pods of a workload are spread as widely as their rules allow.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Steering {
     /// By the name of a workload: how many of its pods belong on each node.
     pub homes: BTreeMap<Key, BTreeMap<Name, usize>>,

@@ -32,7 +32,6 @@ impl DeviceNeeds {
 
 impl Scheduler {
     /// Says whether the cluster may have DeviceClasses, which may serve extended resources.
-    #[doc(hidden)]
     #[inline]
     pub fn set_has_device_classes(&mut self, has_classes: bool) {
         self.device_needs.has_classes = has_classes;

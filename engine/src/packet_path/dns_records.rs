@@ -33,7 +33,6 @@ const MAX_LISTED: usize = 200;
 
 /// A lookup of a program in a pod.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ListedLookup {
     pub at: kernel::Instant,
     pub pod: Key,

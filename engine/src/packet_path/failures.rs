@@ -28,7 +28,6 @@ const MAX_OF_ADDRESS: usize = 4;
 
 /// Requests in a row from one client to one address, which have all failed in the same way.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct FailedRequests {
     pub first: Instant,
     pub last: Instant,
@@ -43,7 +42,6 @@ pub struct FailedRequests {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum Requester {
     Program {
         pod: Key,
@@ -54,7 +52,6 @@ pub enum Requester {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum RequestFailure {
     UnknownName,
     /// The cluster does not have the host, and other hosts are not simulated.

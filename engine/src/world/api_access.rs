@@ -82,7 +82,6 @@ impl World {
 
     /// What the kubelet of a node learns about its client: whether the user may use this subresource of the node. The
     /// error is that of invalid credentials; `None` if no API server answers the kubelet.
-    #[doc(hidden)]
     pub fn review_for_kubelet(&self, node: u32, user: &User, verb: &str, part: &str) -> Option<Result<bool, Status>> {
         let (_, server) = (0..).zip(&self.apiservers).find(|(number, _)| self.api_server_answers(*number))?;
         let name = &self.setup.nodes[node as usize].name;

@@ -21,12 +21,12 @@ use protocol::kubelet::{Outcome, Override, ProbeKind};
 use protocol::process::Process;
 use protocol::setup::Setup;
 
+use super::World;
 use super::active_faults::Target;
 use super::component_logs::ComponentLogs;
 use super::cpu_shortage::CpuShortages;
 use super::faults::Faults;
 use super::hanging::{Hanging, some_member_hangs};
-use super::{StartEffect, World};
 use crate::faults::Fault;
 use crate::packet_path::Health;
 
@@ -45,8 +45,8 @@ pub(super) struct ComponentProbes {
     started: BTreeSet<Process>,
     /// For each API server that has started while no member of etcd ran: when it gives up connecting.
     dial_deadlines: BTreeMap<u8, Instant>,
-    /// What is wrong with the containers that have started with a problem.
-    pub(super) problems: BTreeMap<Process, StartEffect>,
+    /// The components whose container runs without a connection to the rest of the cluster.
+    pub(super) unconnected: BTreeSet<Process>,
 }
 
 impl World {
@@ -119,13 +119,10 @@ impl World {
         }
     }
 
-    #[expect(deprecated, reason = "programs that use the library may still set these effects")]
     pub(super) fn receive_probe(&mut self, probe: ComponentProbe, cause: RecordId) {
         let ComponentProbe { process, which, .. } = probe;
-        let problem = self.component_probes.problems.get(&process).copied();
-        let is_closed = matches!(problem, Some(StartEffect::Unreachable | StartEffect::ProbesFail));
-        let is_unconnected = problem == Some(StartEffect::Unconnected);
-        if probe.misses_port || is_closed || !self.is_running(process) && !is_unconnected {
+        let is_unconnected = self.component_probes.unconnected.contains(&process);
+        if probe.misses_port || !self.is_running(process) && !is_unconnected {
             return self.answer_probe(process, which, Outcome::Refused, cause);
         }
         if self.is_hanging(process) {
@@ -179,7 +176,6 @@ impl World {
     }
 
     /// The status with which a running member of etcd answers at a path of its health checks.
-    #[doc(hidden)]
     pub fn check_etcd_health(&self, member: u8, path: &str) -> u16 {
         let (path, query) = path.split_once('?').unwrap_or((path, ""));
         let has = |option: &str| query.split('&').any(|given| given == option);

@@ -44,7 +44,6 @@ pub(super) struct Entrances {
 
 impl World {
     /// Replaces the entrances of a Service. Those that it had before keep their targets and their history.
-    #[doc(hidden)]
     pub fn set_entrances(&mut self, service: &Key, ports: Vec<EntrancePort>) {
         let known = self.list_entrances(service).iter().map(|targets| &targets.port);
         if known.eq(&ports) {
@@ -63,13 +62,11 @@ impl World {
     }
 
     /// The targets of each port and entrance of a Service, with their history.
-    #[doc(hidden)]
     pub fn list_entrances(&self, service: &Key) -> &[Targets] {
         self.entrances.as_ref().and_then(|entrances| entrances.ports.get(service)).map_or(&[], |all| all)
     }
 
     /// Makes the present share of each entrance the first of its history.
-    #[doc(hidden)]
     pub fn forget_shares(&mut self) {
         for all in self.entrances.iter_mut().flat_map(|entrances| entrances.ports.values_mut()) {
             if all.iter().any(|targets| targets.history().len() > 1) {
@@ -81,7 +78,6 @@ impl World {
     }
 
     /// A change applies to the containers that start or stop afterwards.
-    #[doc(hidden)]
     pub fn program_timings_mut(&mut self) -> &mut ProgramTimings {
         &mut Arc::make_mut(&mut self.setup).kubelet.timings
     }

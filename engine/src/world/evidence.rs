@@ -17,7 +17,6 @@ use protocol::event::{EtcdValue, Event};
 use protocol::image_registry::{Failure, PullRequest, Scope, Trouble, full_name};
 use protocol::inside::{InsideEvent, Place};
 
-#[doc(hidden)]
 pub use crate::packet_path::{FailedRequests, RequestFailure, Requester};
 
 use super::World;
@@ -28,7 +27,6 @@ const MAX_FAILED_PULLS: usize = 200;
 
 /// The first pull of an image that a fault makes fail.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct FailedPull {
     /// The end of the pull, which may be in the future.
     pub at: Instant,
@@ -38,14 +36,12 @@ pub struct FailedPull {
 }
 
 /// A running pod does not listen on a port.
-#[doc(hidden)]
 pub struct ClosedPort {
     pub open: BTreeSet<u16>,
     pub is_assumed: bool,
 }
 
 /// Finds out whether pods listen on TCP ports. If that takes simulating their programs, it does so in a fork.
-#[doc(hidden)]
 pub struct PortCheck<'a>(Cow<'a, World>);
 
 impl<'a> PortCheck<'a> {
@@ -78,18 +74,15 @@ impl<'a> PortCheck<'a> {
     }
 }
 
-#[doc(hidden)]
 pub fn list_failed_requests(world: &World) -> Vec<FailedRequests> {
     world.packets.path().list_failed_requests(&world.view())
 }
 
 /// kubectl has ended in a container, with success or with this refusal of the API server.
-#[doc(hidden)]
 pub fn note_kubectl(world: &mut World, place: &Place, refusal: Option<String>) {
     world.run_packet_handler(|path, cluster, _| path.note_kubectl(place, refusal, cluster));
 }
 
-#[doc(hidden)]
 pub fn list_failed_pulls(world: &World) -> impl Iterator<Item = &FailedPull> {
     world.faults.failed_pulls.iter().filter(|pull| pull.at <= world.now)
 }
@@ -135,7 +128,6 @@ fn leads_to(part: &Fault, failure: Failure) -> bool {
 }
 
 /// The kind with the largest share of etcd's keys and values, including old revisions, and that share. [percent]
-#[doc(hidden)]
 pub fn find_largest_kind(world: &World) -> Option<(String, u8)> {
     let store = world.store().latest()?.store();
     let all = KeyRange::Prefix("".into());

@@ -126,10 +126,4 @@ impl World {
         let kinds = self.apiservers.iter().map(|server| server.custom_kinds().cloned().collect::<Vec<_>>());
         kinds.into_iter().find(|kinds| !kinds.is_empty()).unwrap_or_default()
     }
-
-    /// The kinds of extensions in use.
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn extended_by(&self) -> &[Kind] {
-        &self.extensions.begun
-    }
 }

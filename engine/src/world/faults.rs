@@ -244,7 +244,6 @@ impl World {
     }
 
     /// The record with which the active fault of this name began.
-    #[doc(hidden)]
     pub fn find_fault_record(&self, name: &str) -> Option<RecordId> {
         self.faults.book.get(name).copied()
     }

@@ -51,7 +51,6 @@ fn read_number(delivery: &Delivery) -> u64 {
 
 impl World {
     /// How often a process has ended. A hosted controller is started anew when this changes.
-    #[doc(hidden)]
     pub fn count_endings(&self, process: Process) -> u32 {
         self.processes.incarnation(process.endpoint())
     }

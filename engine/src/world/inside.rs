@@ -98,7 +98,6 @@ impl World {
     }
 
     /// Reports a notice of the client for one of these requests.
-    #[doc(hidden)]
     pub fn report_notice(&mut self, place: &Place, id: u64, notice: container::Notice) {
         if let Some(kubelet) = self.kubelets.get_mut(place.node as usize) {
             kubelet.report_notice(place, id, notice);
@@ -106,7 +105,6 @@ impl World {
     }
 
     /// Takes what the open commands in a command's container have done since the last call.
-    #[doc(hidden)]
     pub fn take_journal(&mut self, of: &CommandId) -> Vec<container::JournalEntry> {
         self.kubelets.get_mut(of.node as usize).map_or_else(Vec::new, |kubelet| kubelet.take_journal(of))
     }

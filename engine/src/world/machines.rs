@@ -64,7 +64,6 @@ impl World {
         self.push(at, from, Queued::to_any(Event::Machine(order), cause));
     }
 
-    #[doc(hidden)]
     pub fn ordered_machines(&self) -> &[(Name, Instant)] {
         &self.ordered
     }
@@ -141,7 +140,6 @@ impl World {
     }
 
     /// Puts an image on a node without a pull, as `kind load` does. Returns whether the image is new there.
-    #[doc(hidden)]
     pub fn import_image(&mut self, node: u32, image: &str) -> bool {
         self.wake_status(node);
         self.kubelets.get_mut(node as usize).is_some_and(|kubelet| kubelet.import_image(image, &self.setup, self.now))

@@ -38,7 +38,6 @@ impl World {
     }
 
     /// Ends a request from outside the cluster whose `?timeout=` has passed, at whichever server has it.
-    #[doc(hidden)]
     pub fn time_out(&mut self, number: u64) {
         for server in 0..self.apiservers.len() as u8 {
             let event = Event::ApiServer(server, ApiServerEvent::WatchTimeout(number));

@@ -31,7 +31,6 @@ impl World {
 
     /// Lets the kubelets measure the use of their pods from now on, as demands need. No client can read it, unless a
     /// metrics server is installed.
-    #[doc(hidden)]
     pub fn measure_usage(&mut self) {
         if self.metrics_server.is_some() {
             return;
@@ -51,7 +50,6 @@ impl World {
     }
 
     /// Replaces what faults use in the pods of a target, on top of their demand. Containers hold the memory at once.
-    #[doc(hidden)]
     pub fn set_stress(&mut self, target: &Target, stress: &[Demand]) {
         self.measure_usage();
         self.causes.remember_demand(target, self.cause);
@@ -62,7 +60,6 @@ impl World {
     }
 
     /// See [`MetricsServer::find_demand`].
-    #[doc(hidden)]
     pub fn find_demand(&self, target: &Target) -> Option<(&Demand, kernel::Instant, u64)> {
         self.metrics_server.as_ref()?.find_demand(target)
     }

@@ -99,38 +99,32 @@ impl Source<'_> {
 
 impl World {
     /// Says that a claim's volume has so many files besides those that simulated programs write.
-    #[doc(hidden)]
     pub fn set_volume_files(&mut self, claim: Key, files: u64, time_per_file: Option<Duration>) {
         self.storage.stated_files.insert(claim, (files, time_per_file.unwrap_or(TIME_PER_FILE)));
     }
 
     /// Gives all nodes the paths of the reader's machine.
-    #[doc(hidden)]
     pub fn set_machine_files(&mut self, files: Files) {
         self.storage.machine = Some(Arc::new(files));
     }
 
     /// Makes the registry with this host, or the images whose full names begin like this, ask for a login.
-    #[doc(hidden)]
     pub fn make_registry_private(&mut self, prefix: &str, user: &str, password: &str) {
         let login = Login { user: user.into(), password: password.into() };
         Arc::make_mut(&mut self.setup).private_registries.insert(prefix.into(), login);
     }
 
     /// Whether a fault of volumes has let one grow, or has held up a mount.
-    #[doc(hidden)]
     pub fn has_met_volumes(&self, fault: FaultId) -> bool {
         self.storage.met_faults.contains(&fault)
     }
 
     /// A folder of a node to which pods have written much.
-    #[doc(hidden)]
     pub fn find_large_folder(&self, node: u32) -> Option<String> {
         self.kubelets.get(node as usize)?.find_large_folder()
     }
 
     /// The disks and volumes on which programs have written much.
-    #[doc(hidden)]
     pub fn list_devices(&self) -> Vec<kubelet::Fullness> {
         if !self.storage.has_files {
             return Vec::new();

@@ -72,7 +72,6 @@ impl OwnSetups {
 
 impl World {
     /// Sets how the settings of a process differ from the cluster's, from its next start on.
-    #[doc(hidden)]
     pub fn set_own_settings(&mut self, process: Process, edit: Option<impl Fn(&mut Setup) + Send + Sync + 'static>) {
         match edit {
             Some(edit) => self.own_setups.written.insert(process, Arc::new(edit)),
@@ -81,13 +80,11 @@ impl World {
     }
 
     /// Changes some settings of a process from its next start on, whatever the files on its node say.
-    #[doc(hidden)]
     pub fn add_own_settings(&mut self, process: Process, edit: impl Fn(&mut Setup) + Send + Sync + 'static) {
         self.own_setups.scripted.entry(process).or_default().push(Arc::new(edit));
     }
 
     /// The setup as a process would see it if it started now.
-    #[doc(hidden)]
     pub fn find_next_setup(&self, process: Process) -> Arc<Setup> {
         let edit = self.own_setups.combine_edits(process);
         edit.map_or_else(|| self.setup.clone(), |edit| OwnSetup::new(edit, &self.setup).edited)

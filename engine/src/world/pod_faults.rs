@@ -14,7 +14,6 @@ const KILLED: i32 = 137;
 
 impl World {
     /// The stored pods of a set, in the order of their keys.
-    #[doc(hidden)]
     pub fn list_pods_of(&self, pods: &PodSet) -> Vec<Arc<Object>> {
         let mut all = match pods {
             PodSet::Uid(_) => self.objects(Kind::Pod),
@@ -27,7 +26,6 @@ impl World {
     }
 
     /// Whether a fault of an application has struck a pod, or for one of the network, a request.
-    #[doc(hidden)]
     pub fn has_met_pods(&self, fault: FaultId) -> bool {
         self.packets.path().pod_faults.met.contains(&fault)
     }

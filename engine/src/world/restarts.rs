@@ -21,7 +21,6 @@ pub(super) type Restarts = BTreeSet<Process>;
 
 impl World {
     /// Sends SIGTERM to a process. It starts again when it has ended; if it has a pod, its kubelet sees to that.
-    #[doc(hidden)]
     pub fn restart_gently(&mut self, process: Process) {
         if self.terminate(process) && !self.runs_in_pod(process) {
             self.restart_after_end(process);
@@ -46,7 +45,6 @@ impl World {
     }
 
     /// Whether a process has got SIGTERM, and still serves.
-    #[doc(hidden)]
     pub fn is_shutting_down(&self, process: Process) -> bool {
         matches!(process, Process::ApiServer(number) if self.apiservers[usize::from(number)].is_shutting_down())
     }

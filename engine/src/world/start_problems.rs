@@ -24,12 +24,6 @@ pub enum StartEffect {
     Exits(i32),
     /// It runs, and has no connection to the rest of the cluster.
     Unconnected,
-    /// The same, and it refuses the kubelet's probes.
-    #[deprecated(note = "the kubelet compares the ports of probes with the flags; use `Unconnected`")]
-    Unreachable,
-    /// It works, and refuses the probes.
-    #[deprecated(note = "the kubelet compares the ports of probes with the flags")]
-    ProbesFail,
 }
 
 impl World {
@@ -42,15 +36,14 @@ impl World {
     }
 
     /// Lets a container that has just started meet its problem. Returns whether its process starts.
-    #[expect(deprecated, reason = "programs that use the library may still set this effect")]
     pub(super) fn meet_start_problem(&mut self, process: Process) -> bool {
-        self.component_probes.problems.remove(&process);
+        self.component_probes.unconnected.remove(&process);
         let Some(StartProblem { effect, log }) = self.start_problems.get(&process).cloned() else { return true };
         ComponentLogs::of(self).log_lines(process, &log);
-        self.component_probes.problems.insert(process, effect);
-        if let StartEffect::Exits(code) = effect {
-            self.override_component(process, Override::Exits(code));
+        match effect {
+            StartEffect::Exits(code) => self.override_component(process, Override::Exits(code)),
+            StartEffect::Unconnected => _ = self.component_probes.unconnected.insert(process),
         }
-        effect == StartEffect::ProbesFail
+        false
     }
 }

@@ -8,7 +8,6 @@ use scheduler::{SchedulerEvent, Steering};
 use super::World;
 
 impl World {
-    #[doc(hidden)]
     pub fn steer_schedulers(&mut self, steering: Steering) {
         let was_held = self.steering().is_some_and(|steering| steering.is_held);
         let steering = Arc::new(steering);
@@ -20,7 +19,6 @@ impl World {
         }
     }
 
-    #[doc(hidden)]
     pub fn steering(&self) -> Option<&Steering> {
         self.schedulers.first()?.steering()
     }

@@ -78,7 +78,6 @@ impl World {
     }
 
     /// Passes each key that was written after `revision` to `take`, with its object; `None`: a deletion.
-    #[doc(hidden)]
     pub fn each_change(&self, revision: u64, take: &mut dyn FnMut(&str, Option<&Arc<Object>>)) {
         let Some(member) = self.store().latest() else { return };
         for event in member.store().events_from(revision + 1) {
@@ -87,7 +86,6 @@ impl World {
     }
 
     /// Passes all stored objects to `take`, each with its key and its size in etcd. [bytes]
-    #[doc(hidden)]
     pub fn each_stored(&self, take: &mut dyn FnMut(&str, &Arc<Object>, usize)) {
         let range = etcd::RangeRequest::new(etcd::KeyRange::Prefix("/".into()));
         let reply = self.store().latest().and_then(|member| member.store().range(&range).ok());
@@ -97,7 +95,6 @@ impl World {
     }
 
     /// [`World::each_change`] with the size of each object in etcd. [bytes]
-    #[doc(hidden)]
     pub fn each_sized_change(&self, revision: u64, mut take: impl FnMut(&str, Option<(&Arc<Object>, usize)>)) {
         let Some(member) = self.store().latest() else { return };
         for event in member.store().events_from(revision + 1) {

@@ -107,7 +107,6 @@ impl World {
     }
 
     /// Takes a pod not to listen at a port. Otherwise a program that is not known answers at every port.
-    #[doc(hidden)]
     pub fn assume_closed_port(&mut self, pod: Uid, port: u16) {
         self.closed_ports.insert((pod, port));
     }
@@ -120,26 +119,22 @@ impl World {
     }
 
     /// See [`Traffic::set_workers`].
-    #[doc(hidden)]
     pub fn set_traffic_workers(&mut self, flow: u32, spec: WorkerSpec) {
         self.traffic.as_mut().expect("the stream has been started").set_workers(flow, spec, self.now);
         self.push(self.now, Endpoint::Outside, Queued::to_any(Event::Traffic(TrafficEvent::Next(flow)), self.cause));
     }
 
     /// See [`Traffic::left_by_workers`].
-    #[doc(hidden)]
     pub fn traffic_left_by(&self, workers: &WorkerSpec) -> Option<u32> {
         self.traffic.as_ref()?.left_by_workers(workers, self.now)
     }
 
     /// Lets the workers of a stream go on for a time; `None` if it has none.
-    #[doc(hidden)]
     pub fn renew_traffic_workers(&mut self, flow: u32, lease: Duration) -> Option<WorkerResults> {
         self.traffic.as_mut()?.renew_workers(flow, self.now + lease)
     }
 
     /// A request as an ingress controller sends it on; `None` if no Ingress fits.
-    #[doc(hidden)]
     pub fn behind_ingress(&self, request: &HttpRequest) -> Option<HttpRequest> {
         self.view().behind_ingress(request)
     }
@@ -152,7 +147,6 @@ impl World {
     }
 
     /// Lets the results of requests up to now be counted exactly. It changes no run.
-    #[doc(hidden)]
     pub fn cut_traffic_results(&mut self) {
         if let Some(traffic) = &mut self.traffic {
             traffic.cut_results(self.now);
@@ -283,19 +277,16 @@ impl World {
     }
 
     /// The rules that kube-proxies have written, and the instant from which the list is incomplete.
-    #[doc(hidden)]
     pub fn rule_syncs(&self) -> (&[RuleSync], Option<Instant>) {
         (&self.proxies.syncs, self.proxies.unlisted_from)
     }
 
     /// The number of queries that were sent to the cluster's DNS server.
-    #[doc(hidden)]
     pub fn dns_queries(&self) -> u64 {
         self.packets.dns_queries()
     }
 
     /// The first DNS lookups that programs in pods have made.
-    #[doc(hidden)]
     pub fn listed_lookups(&self) -> &[crate::packet_path::ListedLookup] {
         self.packets.listed_lookups()
     }

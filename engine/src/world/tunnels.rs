@@ -21,13 +21,11 @@ const LINGER: Duration = Duration::from_secs(1);
 impl World {
     /// Opens a connection. [`World::take_reply`] says whether it is accepted, and [`World::take_sent`] has what the
     /// server sends, both under `number`.
-    #[doc(hidden)]
     pub fn open_tunnel(&mut self, number: u64, node: u32, pod: Uid, port: u16) {
         self.now_at(Event::Inside(Box::new(InsideEvent::OpenTunnel { number, node, pod, port })), self.cause);
     }
 
     /// Sends a packet of the client of such a connection.
-    #[doc(hidden)]
     pub fn send_in_tunnel(&mut self, number: u64, packet: Packet) {
         self.now_at(client_packet(number, packet), self.cause);
     }

@@ -65,7 +65,6 @@ pub struct Measures {
     #[serde(flatten)]
     pub totals: Totals,
     /// Like `totals`, this covers the whole run.
-    #[doc(hidden)]
     pub allocation: Allocation,
 }
 

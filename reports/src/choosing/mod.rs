@@ -16,12 +16,10 @@
 pub mod architecture;
 pub mod cascade;
 pub mod comparison;
-#[doc(hidden)]
 pub mod drawing;
 pub mod explanation;
 pub mod export;
 pub mod from_trace;
-#[doc(hidden)]
 pub mod object_graph;
 mod outcomes;
 pub mod pictures;

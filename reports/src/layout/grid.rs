@@ -15,7 +15,6 @@ const GAP: f64 = 3.0;
 /// Of the corners of a cell. [px]
 const RADIUS: f64 = 7.0;
 
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq)]
 pub struct Grid {
     pub title: String,
@@ -26,7 +25,6 @@ pub struct Grid {
     pub object_names: Vec<String>,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq)]
 pub struct GridRow {
     pub name: String,
@@ -36,14 +34,12 @@ pub struct GridRow {
     pub cells: Vec<GridCell>,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq)]
 pub struct GridCell {
     pub text: String,
     pub fill: Fill,
 }
 
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fill {
     None,

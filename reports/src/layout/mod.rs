@@ -14,7 +14,6 @@
 
 pub(crate) mod chart;
 pub(crate) mod diagram;
-#[doc(hidden)]
 pub mod grid;
 pub mod ranking;
 pub mod series;

@@ -82,7 +82,6 @@ impl Size {
     }
 
     /// A length in the pixels of a browser, as pixels of the picture.
-    #[doc(hidden)]
     pub fn convert_length(self, length: u32) -> f64 {
         f64::from(length) * BROWSER_PIXEL / self.pixel()
     }

@@ -6,5 +6,4 @@
 
 pub mod account;
 pub(crate) mod events;
-#[doc(hidden)]
 pub mod history;

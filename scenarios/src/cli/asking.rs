@@ -23,13 +23,12 @@ use super::allow_read::AllowRead;
 use super::chart_values::ChartValues;
 use super::error::{CommandError, CommandResult, ErrorKind};
 use super::mix_ups::{expect_manifests, hint_for_chart_file, hints_for_scripts};
+use super::read_scheduler_file;
 use super::run::{clock, read_profile};
 use super::seeds::note_count;
 use super::shell_words::{path_word, word};
 use super::signals;
 use super::terminal::{progress, write_stderr};
-use crate::saved_cluster;
-use crate::scheduler_file::from_file;
 
 /// The most seeds that `--seeds` accepts. A larger number is probably a typo.
 const MAX_SEEDS: u64 = 1_000;
@@ -165,7 +164,7 @@ impl ClusterOptions {
             Some(groups) if groups.is_empty() => Autoscaler::AsSaved,
             Some(groups) => Autoscaler::Groups(groups),
         };
-        let scheduler = self.scheduler.as_deref().map(from_file).transpose()?;
+        let scheduler = self.scheduler.as_deref().map(read_scheduler_file).transpose()?;
         let settings = Settings {
             policy: project.policy().clone(),
             unjudged: rendered.unrendered.iter().map(change::describe_unrendered).collect(),
@@ -225,7 +224,7 @@ fn missing_cluster(example: &str) -> CommandError {
 }
 
 fn check_standard_input(paths: &[PathBuf]) -> Result<(), CommandError> {
-    if paths.iter().filter(|path| saved_cluster::is_standard_input(path)).count() > 1 {
+    if paths.iter().filter(|path| simulation::saved_cluster::is_standard_input(path)).count() > 1 {
         return Err(CommandError::user("standard input can be read only once; give a file for one of the two `-`"));
     }
     Ok(())

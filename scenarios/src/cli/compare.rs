@@ -18,11 +18,11 @@ use wavetank_reports::drawing::figure::{Figure, MAX_RUNS};
 use wavetank_reports::font::MissingGlyphs;
 
 use super::error::{CommandError, CommandResult};
+use super::read_scheduler_file;
 use super::run::{CommonArgs, read_profile};
 use super::seeds::note_single;
 use super::strict;
 use super::{assignment, figure, print, print_json, terminal, write_stderr};
-use crate::scheduler_file::from_file;
 use simulation::assumptions::Assumptions;
 use simulation::number::counted;
 
@@ -187,7 +187,7 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, CommandError> 
     let mut bases = Vec::new();
     for path in &args.scheduler {
         let mut options = plain.clone();
-        options.overrides.scheduler = Some(from_file(path)?);
+        options.overrides.scheduler = Some(read_scheduler_file(path)?);
         let name = path.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
         bases.push((name, options));
     }

@@ -12,13 +12,13 @@ use diagnostics::PathText;
 use import::{SAVE_COMMAND, Saved};
 use inputs::files::UserFiles;
 use serde_json::{Value, json};
+use simulation::saved_cluster;
 use wavetank_engine::objects::calendar;
 use what_if as question;
 
 use super::allow_read::AllowRead;
 use super::error::{CommandError, CommandResult};
 use super::{FINE, print, print_json};
-use crate::saved_cluster;
 
 /// The arguments of `wavetank import`.
 #[derive(Debug, Args)]
@@ -64,7 +64,7 @@ pub(super) fn import(args: &ImportArgs) -> CommandResult {
         ));
     }
     super::mix_ups::expect_manifests(&args.files)?;
-    let saved = saved_cluster::read(&args.files)
+    let saved = saved_cluster::read_named(&UserFiles::real(), &args.files)
         .map_err(|error| CommandError::from(error).with_hints(metrics::suggest_option(&args.files)))?;
     if !args.json {
         print(&summary(&saved, args.verbose));

@@ -61,11 +61,13 @@ mod which_run;
 mod why;
 
 use std::ffi::OsString;
+use std::path::Path;
 use std::process::ExitCode;
 
 use ::watch::Display;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
-use inputs::files::{InputRecord, Role};
+use inputs::files::{InputRecord, Role, UserFiles};
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 
 use self::error::{CommandError, CommandResult};
 use self::terminal::{print, print_json, write_stderr};
@@ -176,7 +178,6 @@ const CRASHED: u8 = panics::EXIT_CODE;
 const ASSUMED: u8 = 5;
 
 /// The names of all commands, for the test that tries each.
-#[doc(hidden)]
 pub fn command_names() -> Vec<String> {
     Cli::command().get_subcommands().map(|command| command.get_name().to_owned()).collect()
 }
@@ -289,6 +290,11 @@ fn assignment(text: &str) -> Result<(String, String), &'static str> {
         Some((name, value)) if !name.is_empty() => Ok((name.to_string(), value.to_string())),
         _ => Err("write it as NAME=VALUE, such as replicas=50"),
     }
+}
+
+/// Reads the file of `--scheduler`.
+fn read_scheduler_file(path: &Path) -> Result<SchedulerConfiguration, String> {
+    simulation::scheduler_file::from_file(&UserFiles::real(), path)
 }
 
 #[cfg(test)]

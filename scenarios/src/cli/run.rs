@@ -208,7 +208,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, CommandError> {
     if let Some(recorded) = script::recorded::options(&script.text) {
         adopt(recorded, &mut options, args.common.until.is_none());
     }
-    options.overrides.scheduler = args.scheduler.as_deref().map(crate::scheduler_file::from_file).transpose()?;
+    options.overrides.scheduler = args.scheduler.as_deref().map(super::read_scheduler_file).transpose()?;
     options.interrupt = signals::catch()?;
     let drawings = Drawings::of_script(&script, &args.font)?.with_detail(args.detail);
     options.fonts = drawings.theme.fonts.clone();

@@ -26,19 +26,19 @@ use sweep::results::{self, FOLDER, Results};
 use sweep::run::Task;
 use sweep::seeds::Seeds;
 use sweep::work::{Stopped, Work};
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 use wavetank_reports::Theme;
 
 use self::profiles::Profiles;
 use super::compare::{self, CompareArgs};
 use super::error::{CommandError, CommandResult};
+use super::read_scheduler_file;
 use super::run::{CommonArgs, clock};
 use super::seeds::note_single;
 use super::strict::Strict;
 use super::terminal::{self, coloured, progress};
 use super::threads::{jobs, pool};
 use super::{ERROR, FINE, print, print_json, signals, write_stderr};
-use crate::scheduler_file::from_file;
 use simulation::number::counted;
 
 /// The arguments of `wavetank sweep`.
@@ -223,7 +223,7 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
         }
         let sha256 = inputs::digest_of(files::read(path).unwrap_or_default().as_bytes());
         files.insert(name.clone(), SchedulerFile { path: path.to_text(), sha256 });
-        if schedulers.insert(name.clone(), from_file(path)?).is_some() {
+        if schedulers.insert(name.clone(), read_scheduler_file(path)?).is_some() {
             return Err(CommandError::user(format!("--scheduler {name} is given twice")));
         }
     }

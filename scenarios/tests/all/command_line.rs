@@ -500,7 +500,7 @@ fn test_finds_scripts_below_folders_and_says_what_it_does_not_find() {
 #[test]
 fn the_reference_documents_every_function_key_and_limit() {
     let reference = Folder::new("reference").run("reference").ends(0).stdout;
-    for function in wavetank::script::functions::all() {
+    for function in script::functions::all() {
         let chapter = format!("\n### {}\n", function.name);
         let (_, chapter) = reference.split_once(&chapter).unwrap_or_else(|| panic!("{} is missing", function.name));
         assert!(
@@ -508,13 +508,13 @@ fn the_reference_documents_every_function_key_and_limit() {
                 && chapter.contains(function.example)
         );
     }
-    use wavetank::spec::keys;
+    use simulation::spec::keys;
     for key in [keys::CLUSTER, keys::NODE, keys::KUBELET].into_iter().flatten() {
         let plain = format!("| `{}` |", key.name);
         let quoted = format!("| `\"{}\"` |", key.name);
         assert!(reference.contains(&plain) || reference.contains(&quoted), "{}", key.name);
     }
-    for (limit, ..) in wavetank::script::limits::NAMES {
+    for (limit, ..) in script::limits::NAMES {
         assert!(reference.contains(&format!("| `{limit}` |")), "{limit}");
     }
 }

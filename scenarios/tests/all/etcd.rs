@@ -11,10 +11,10 @@ use https::etcd::messages::{
 };
 use https::etcd::{Answer, Code, PATHS, Protobuf, Status};
 use https::{Asked, Message};
+use real_time::{Live, Recording, Setting};
+use script::{Options, Script, Unwatched};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{self, Receiver};
-use wavetank::script::{Options, Script, Unwatched};
-use wavetank::serve::{Live, Recording, Setting};
 
 const SCRIPT: &str = "cluster(#{ nodes: 1, etcd: 3 });\n";
 
@@ -83,7 +83,7 @@ impl Watch {
 /// Serves a cluster to a client; returns the recording and the fingerprint.
 fn served(client: impl FnOnce(&mut Client) + Send) -> (String, u64) {
     let script = script(SCRIPT);
-    let run = wavetank::script::run(&script, &Options::default(), Box::new(Unwatched));
+    let run = script::run(&script, &Options::default(), Box::new(Unwatched));
     let file = tempfile::NamedTempFile::new().unwrap();
     let recording = Recording::new(Box::new(file.reopen().unwrap()), &Setting::default(), &script);
     let mut live = Live::new(run, "10x".parse().unwrap(), Some(recording)).unwrap();
@@ -110,7 +110,7 @@ fn a_recorded_session_with_etcd_repeats_itself() {
         members(client);
     });
     assert!(recording.contains(r#"target: "/etcdserverpb.KV/Put", program: "test/1", body: "{\"key\":\"color\""#));
-    let again = wavetank::script::run(&script(&recording), &Options::default(), Box::new(Unwatched));
+    let again = script::run(&script(&recording), &Options::default(), Box::new(Unwatched));
     assert!(again.reports.is_empty(), "{:?}", again.reports);
     assert_eq!(again.session.unwrap().statistics().fingerprint, fingerprint);
 }

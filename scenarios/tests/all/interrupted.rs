@@ -33,7 +33,7 @@ fn with_cluster<T: Send>(runs: usize, ask: impl FnOnce(Cluster) -> T + Send) -> 
     let folder = Folder::outside_of_repositories();
     folder.run("new cluster --template sample-cluster").ends(0);
     let paths = [folder.0.join("cluster.yaml")];
-    let saved = wavetank::saved_cluster::read(&paths).unwrap();
+    let saved = simulation::saved_cluster::read_named(&inputs::files::UserFiles::real(), &paths).unwrap();
     let progress = Arc::new(Impatient(Interrupt::default(), runs.into()));
     let cluster = Cluster::new(saved, &paths, Settings::default(), progress).unwrap();
     rayon::ThreadPoolBuilder::new().num_threads(1).stack_size(64 << 20).build().unwrap().install(|| ask(cluster))

@@ -1,7 +1,7 @@
 //! What `what-if` takes for evidence, for a service and for its needs, and what a team can state about them.
 
 use serde_json::{Value, json};
-use wavetank::outcome::verdict::FindingName;
+use verdict::FindingName;
 
 use crate::folder::{Folder, Outcome};
 

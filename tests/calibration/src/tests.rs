@@ -3,15 +3,15 @@
 use std::fmt::Write;
 use std::sync::Arc;
 
-use wavetank_engine::apiserver::request::{
-    Body, Delivery, ListOptions, Patch, Request, Subresource, Verb, WriteOptions,
-};
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Endpoint};
 use wavetank_engine::objects::patch::PatchType;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::protocol::request::Unread;
+use wavetank_engine::protocol::request::{
+    Body, Delivery, ListOptions, Patch, Request, Subresource, Verb, WriteOptions,
+};
 use wavetank_engine::protocol::user::User;
 use wavetank_engine::trace::TraceLevel;
 use wavetank_engine::{Process, Setup, World, profiles};

@@ -4,7 +4,7 @@
 //! Each test says which calls a cluster can be brought to make.
 
 use serde_json::{Value, json};
-use wavetank::session::{Overrides, Session};
+use simulation::session::{Overrides, Session};
 use wavetank_engine::controllers::deployment::arithmetic::reconcile_new;
 use wavetank_engine::kernel::{Duration, Endpoint, Instant};
 use wavetank_engine::metrics_server::RESOLUTION;

@@ -16,7 +16,6 @@ use std::path::PathBuf;
 
 use serde_json::{Value, json};
 use wavetank_engine::apiserver::defaulting::default_behavior;
-use wavetank_engine::client::backoff::{Backoff, ItemBackoff};
 use wavetank_engine::controllers::deployment::arithmetic::{
     Bound, DeploymentSize, ReplicaSetSize, Rollout, Scaling, Which, new_replica_set_size, proportion, reconcile_new,
     reconcile_old, resolve_fenceposts, scale,
@@ -36,7 +35,8 @@ use wavetank_engine::objects::calendar::parse_rfc3339;
 use wavetank_engine::objects::quantity::Quantity;
 use wavetank_engine::objects::suffix::safe_encode;
 use wavetank_engine::objects::template_hash;
-use wavetank_engine::scheduler::profile::Profile;
+use wavetank_engine::protocol::backoff::{Backoff, ItemBackoff};
+use wavetank_engine::protocol::scheduler::profile::Profile;
 
 /// Limit on the printed differences of a kind.
 const SHOWN: usize = 3;

@@ -1,8 +1,8 @@
 //! Replays the recorder's actions other than commands: `# leader m1 killed with SIGKILL` and the like.
 
+use command_line::Shell;
 use serde_json::Value;
-use wavetank::session::Signal;
-use wavetank::shell::Shell;
+use simulation::session::Signal;
 
 use super::host::Host;
 

@@ -2,8 +2,8 @@
 //!
 //! Both texts are reduced to a canonical form and compared word by word. File sizes have a tolerance.
 
+use command_line::Output;
 use serde_json::Value;
-use wavetank::shell::Output;
 
 use super::text;
 

@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use wavetank::etcdctl::Tool;
-use wavetank::session::{ProcessId, Session, Stream};
-use wavetank::shell::{Invocation, Machine, Output, Shell};
+use command_line::{Invocation, Machine, Output, Shell};
+use etcdctl::Tool;
+use simulation::session::{ProcessId, Session, Stream};
 use wavetank_engine::etcd::{AutoCompaction, Formation};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::profiles;

@@ -1,8 +1,8 @@
 //! Compares the layout of the API server's keys in etcd with that of a real one.
 
+use etcdctl::Tool;
 use serde_json::Value;
-use wavetank::etcdctl::Tool;
-use wavetank::session::{Overrides, Session};
+use simulation::session::{Overrides, Session};
 use wavetank_engine::objects::Kind;
 
 use super::{Score, text};

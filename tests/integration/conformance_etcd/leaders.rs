@@ -5,9 +5,9 @@
 //! few runs were recorded), and so do nine tenths of the simulated values. Terms and error texts must be among the
 //! recorded ones. The time that a process needs to start or stop has only an upper bound.
 
+use command_line::{Output, Shell};
 use serde_json::Value;
-use wavetank::session::Signal;
-use wavetank::shell::{Output, Shell};
+use simulation::session::Signal;
 
 use super::host::{Host, setup};
 use super::{Score, text};

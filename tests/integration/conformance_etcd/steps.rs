@@ -1,8 +1,8 @@
 //! Replays cases that consist of commands and actions.
 
+use command_line::Shell;
 use regex::Regex;
 use serde_json::Value;
-use wavetank::shell::Shell;
 
 use super::host::{Host, setup};
 use super::{Score, acts, compare, text};

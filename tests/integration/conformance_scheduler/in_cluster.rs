@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use wavetank::explaining::of_run;
-use wavetank::session::Session;
+use simulation::explaining::of_run;
+use simulation::session::Session;
 use wavetank_reports::explanation::Explanation;
 use wavetank_tests::saved::{self, object};
 

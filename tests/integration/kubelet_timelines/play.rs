@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
+use script::{Options, Script, Unwatched};
 use serde_json::Value;
-use wavetank::script::{Options, Script, Unwatched};
 
 use super::recording::{Action, Fault, NodeSize, Recording};
 use super::track::Tracks;
@@ -25,7 +25,7 @@ pub fn play_recording(recording: &Recording, seed: u64) -> (Tracks, Vec<String>)
     let mut options = Options::default();
     options.overrides.seed = Some(seed);
 
-    let run = wavetank::script::run(&script, &options, Box::new(Unwatched));
+    let run = script::run(&script, &options, Box::new(Unwatched));
     let reports: Vec<String> = run.reports.iter().map(|report| report.render(false)).collect();
     assert_eq!(run.exit_code(), 0, "{} with seed {seed}:\n{}", recording.name, reports.join("\n"));
 

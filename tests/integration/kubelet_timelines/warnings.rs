@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use wavetank::transcript::Transcript;
+use simulation::transcript::Transcript;
 
 use super::recording::Recording;
 

@@ -1,7 +1,7 @@
 //! The `kubectl get --watch` commands that follow a scenario, and the tracks that their output gives.
 
 use serde_json::Value;
-use wavetank::transcript::Transcript;
+use simulation::transcript::Transcript;
 
 use super::recording::{OWN_NODE, Recording};
 use super::track::Tracks;

@@ -1,6 +1,6 @@
 //! Executes the recorder's own commands, which control processes, on the simulated ones.
 
-use wavetank::session::Session;
+use simulation::session::Session;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::process::Process;
 use wavetank_engine::trace::What;

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use wavetank::session::ProcessId;
-use wavetank_engine::apiserver::request::Verb;
+use simulation::session::ProcessId;
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{Kind, json};
+use wavetank_engine::protocol::request::Verb;
 use wavetank_engine::trace::{Note, What};
 
 use super::format::{Change, EventObject, Scenario, Write};

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use serde_json::{Map, Value, json};
-use wavetank::session::{Overrides, ProcessId, Session, Stream};
+use simulation::session::{Overrides, ProcessId, Session, Stream};
 use wavetank_engine::container::Filtered;
 use wavetank_engine::container::line::{Call, Line};
 use wavetank_engine::kernel::Duration;

@@ -39,14 +39,8 @@ impl MetricsServer {
     }
 
     /// Whether the CPU of a pod contains an assumption for its requests.
-    #[doc(hidden)]
     pub fn is_assumed(&self, pod: Uid) -> bool {
         self.meters.get(&pod).is_some_and(|meter| meter.is_assumed)
-    }
-
-    #[deprecated(note = "use `is_assumed`")]
-    pub fn is_guessed(&self, pod: Uid) -> bool {
-        self.is_assumed(pod)
     }
 
     /// Whether the latest scrape has found memory in a pod.

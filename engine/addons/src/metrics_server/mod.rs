@@ -365,7 +365,6 @@ impl MetricsServer {
     }
 
     /// The same for one of [`MetricsServer::awake_nodes`].
-    #[doc(hidden)]
     pub fn add_memory_on(&mut self, node: u32, used: impl Fn(Uid) -> Option<u64>) {
         for uid in &self.nodes[node as usize].pods {
             if let Some(more) = used(*uid)

@@ -28,7 +28,6 @@ impl MetricsServer {
     }
 
     /// The same, also for sleeping nodes; and whether all these pods have a demand.
-    #[doc(hidden)]
     pub fn read_usage(&mut self, which: &(Name, Option<Selector>), setup: &Setup) -> (Arc<[PodUsage]>, bool) {
         let key = (which.0.clone(), which.1.as_ref().map(Selector::to_string));
         let mut reading = self.readings.swap_remove(&key).unwrap_or_else(|| self.new_reading(which));

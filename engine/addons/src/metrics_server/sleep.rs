@@ -37,7 +37,6 @@ pub(super) enum Timer {
     Needed,
 }
 
-#[doc(hidden)]
 impl MetricsServer {
     pub fn awake_nodes(&self) -> Vec<u32> {
         (0..).zip(&self.nodes).filter(|(_, node)| !node.is_asleep).map(|(number, _)| number).collect()

@@ -24,7 +24,6 @@ fn list_curves(demand: &Demand) -> [&Curve; 4] {
 
 impl MetricsServer {
     /// Replaces the stress on the pods of a target. Each amount counts with its first value.
-    #[doc(hidden)]
     pub fn set_stress(&mut self, target: &Target, stress: &[Demand], now: Instant, setup: &Setup) {
         let known = self.workloads.get_mut(target).and_then(|workload| workload.unstressed.take());
         let before = match known {
@@ -54,14 +53,12 @@ impl MetricsServer {
 
     /// The demand on a stressed target, the time at which the demand began, and the number of running pods that share
     /// it.
-    #[doc(hidden)]
     pub fn find_demand(&self, target: &Target) -> Option<(&Demand, Instant, u64)> {
         let workload = self.workloads.get(target)?;
         Some((&workload.demand, workload.began, workload.pods.len() as u64))
     }
 
     /// The target whose demand applies to a pod.
-    #[doc(hidden)]
     pub fn find_target_of(&self, pod: Uid) -> Option<&Target> {
         Some(self.workloads.get_index(self.meters.get(&pod)?.workload?)?.0)
     }

@@ -61,14 +61,12 @@ impl MetricsServer {
     }
 
     /// Whether the meters of a node know what programs use, while its kubelet's pods have this version.
-    #[doc(hidden)]
     pub fn knows_programs(&self, node: u32, version: u64) -> bool {
         self.nodes[node as usize].programs == Some(version)
     }
 
     /// Calls [`MetricsServer::set_cpu`] for the pods of a node. `cpu` learns whether a pod has used any. `version` is
     /// that of the kubelet's pods, if the answers hold until it rises.
-    #[doc(hidden)]
     pub fn learn_programs(&mut self, node: u32, version: Option<u64>, cpu: impl Fn(Uid, bool) -> Option<PodCpu>) {
         let node = &mut self.nodes[node as usize];
         node.programs = version;

@@ -48,7 +48,6 @@ pub struct Resolved {
     /// Whether the route is the same on every node.
     pub everywhere: bool,
     /// The ports of the endpoints, each from its address up to the next one. Mostly all have the same.
-    #[doc(hidden)]
     pub ports: Vec<(Ipv4Addr, TargetPort)>,
 }
 
@@ -61,11 +60,9 @@ pub struct TargetPort {
 
 impl Resolved {
     /// The rules for a Service or a port that a node does not know.
-    #[doc(hidden)]
     pub const UNKNOWN: Resolved = Resolved { route: Route::Drop, affinity: None, everywhere: true, ports: Vec::new() };
 
     /// The port of one of the route's endpoints.
-    #[doc(hidden)]
     pub fn target_port(&self, address: Ipv4Addr) -> Option<TargetPort> {
         let after = self.ports.partition_point(|(first, _)| *first <= address);
         self.ports[..after].last().map(|(_, port)| *port)
@@ -85,7 +82,6 @@ pub enum Policy {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Backend {
     pub address: Option<Ipv4Addr>,
-    #[doc(hidden)]
     pub port: Option<TargetPort>,
     pub node: String,
     pub ready: bool,

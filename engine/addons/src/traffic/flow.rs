@@ -94,7 +94,6 @@ pub struct Flow {
     pub latency: Spread,
     /// The results over time.
     pub history: History,
-    #[doc(hidden)]
     pub results: Results,
     pub gap: Option<Gap>,
     /// Time of the first request; it is sent once the nodes have rules.

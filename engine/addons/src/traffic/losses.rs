@@ -33,7 +33,6 @@ pub struct Window {
 
 /// The way of a request that was lost.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct LostRequest {
     /// The record with which its stream began.
     pub stream: RecordId,
@@ -49,7 +48,6 @@ pub struct LostRequest {
 
 impl Flow {
     /// The request with which the present window of losses began.
-    #[doc(hidden)]
     pub fn first_lost(&self) -> Option<&LostRequest> {
         self.losing.as_ref().map(|window| &window.first)
     }

@@ -108,11 +108,6 @@ impl Traffic {
         &self.flows
     }
 
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn nodes_with_rules(&self) -> impl Iterator<Item = u32> {
-        self.nodes.iter().filter(|(_, rules)| rules.tables.is_some()).map(|(node, _)| *node)
-    }
-
     /// A copy with all results up to `now` counted, for reading between events.
     pub fn settled(&self, now: Instant) -> Traffic {
         let mut traffic = self.clone();
@@ -136,7 +131,6 @@ impl Traffic {
     }
 
     /// Lets the results up to an instant be counted exactly.
-    #[doc(hidden)]
     pub fn cut_results(&mut self, at: Instant) {
         if self.cuts.last() != Some(&at) {
             self.cuts.push(at);
@@ -145,7 +139,6 @@ impl Traffic {
     }
 
     /// Sends the new connections of a stream to the targets of an entrance; `None`: by the rules of their nodes.
-    #[doc(hidden)]
     pub fn send_through(&mut self, flow: u32, targets: Option<Arc<Resolved>>) {
         self.flows[flow as usize].entrance = targets;
     }

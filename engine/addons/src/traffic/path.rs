@@ -86,7 +86,6 @@ pub struct Stopped {
     /// Time after which the client gets an error; `None`: it waits until its timeout.
     pub after: Option<Duration>,
     /// The HTTP status, if the pod itself answers with an error because of a fault.
-    #[doc(hidden)]
     pub status: Option<u16>,
 }
 

@@ -67,19 +67,16 @@ impl PortCheck {
 
 impl Traffic {
     /// From now on the caller answers [`Traffic::port_to_check`] after each event.
-    #[doc(hidden)]
     pub fn check_ports(&mut self) {
         self.port_check = PortCheck::Idle;
     }
 
     /// The port at which a request has just arrived, if its state is not known.
-    #[doc(hidden)]
     pub fn port_to_check(&self) -> Option<PodPort> {
         if let PortCheck::Asked(port) = self.port_check { Some(port) } else { None }
     }
 
     /// Takes the result of a check: why the port refuses requests, if it does. Returns the event to handle at once.
-    #[doc(hidden)]
     pub fn port_checked(&mut self, checked: PodPort, refusal: Option<LossCause>) -> TrafficEvent {
         self.port_check = PortCheck::Answered(refusal);
 

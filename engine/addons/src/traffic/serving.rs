@@ -70,7 +70,6 @@ impl Traffic {
     }
 
     /// The node and the pod that a request to an address meets, or why it meets none.
-    #[doc(hidden)]
     pub fn find_receiver(&self, address: Ipv4Addr) -> Result<(u32, Uid), LossCause> {
         let server = self.servers.get(&address);
         let node = locate_server(server, address);
@@ -81,7 +80,6 @@ impl Traffic {
     }
 
     /// The addresses of the pods that a node has had.
-    #[doc(hidden)]
     pub fn list_addresses_on(&self, node: u32) -> impl Iterator<Item = Ipv4Addr> {
         self.servers.iter().filter(move |(_, server)| server.node == node).map(|(address, _)| *address)
     }

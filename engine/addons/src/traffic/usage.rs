@@ -198,7 +198,6 @@ impl Traffic {
     }
 
     /// The CPU that the requests to each pod of a node want. [10^-9 CPU]
-    #[doc(hidden)]
     pub fn list_wanted_cpu(&self, node: u32) -> BTreeMap<Uid, u64> {
         let addresses = self.usage.get(&node).into_iter().flat_map(|node| &node.servers);
         let followed = addresses.filter_map(|address| self.servers.get(address));

@@ -70,12 +70,10 @@ impl ByVersion {
 
 impl Traffic {
     /// Whether a pod has this address whose version is not known.
-    #[doc(hidden)]
     pub fn lacks_version(&self, address: Ipv4Addr) -> bool {
         self.servers.get(&address).is_some_and(|server| server.version == 0)
     }
 
-    #[doc(hidden)]
     pub fn set_version(&mut self, address: Ipv4Addr, pod: &Pod) {
         if let Some(server) = self.servers.get_mut(&address).filter(|server| server.uid == pod.meta.uid) {
             let name = version_of(pod);

@@ -65,7 +65,6 @@ impl Workers {
 
 impl Traffic {
     /// Lets workers send the requests of a stream that has just been added, or that others have left.
-    #[doc(hidden)]
     pub fn set_workers(&mut self, flow: u32, spec: WorkerSpec, now: Instant) {
         assert!(spec.interval > Duration::ZERO, "refused requests would follow each other within one instant");
         let flow = &mut self.flows[flow as usize];
@@ -86,14 +85,12 @@ impl Traffic {
     }
 
     /// The stream that such workers have just left.
-    #[doc(hidden)]
     pub fn left_by_workers(&self, spec: &WorkerSpec, now: Instant) -> Option<u32> {
         let has_left = |it: &Workers| it.is_reported && it.spec == *spec && now <= it.last_result + REPEATED_WITHIN;
         self.flows.iter().position(|flow| flow.workers.as_deref().is_some_and(has_left)).map(|place| place as u32)
     }
 
     /// Lets the workers of a stream go on until an instant; `None` if it has none.
-    #[doc(hidden)]
     pub fn renew_workers(&mut self, flow: u32, until: Instant) -> Option<WorkerResults> {
         let flow = self.flows.get_mut(flow as usize)?;
         let workers = flow.workers.as_mut()?;

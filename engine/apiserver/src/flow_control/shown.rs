@@ -52,7 +52,6 @@ impl ApiServer {
 
     /// The uids of the FlowSchema and of the priority level of a request. `words`: its verb and path, or its verb,
     /// group, resource, subresource and namespace.
-    #[doc(hidden)]
     pub fn flow_of(&self, user: Option<&User>, words: &[&str], setup: &Setup) -> Option<[Uid; 2]> {
         let target = match *words {
             [_, path] => Target::Path(path),

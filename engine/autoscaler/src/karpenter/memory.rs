@@ -20,7 +20,6 @@ const PREFIX: &str = "node/";
 
 #[derive(Clone, Default, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Memory {
     /// Nodes that are drifted or could be consolidated, and why they stay.
     pub kept: BTreeMap<String, Obstacle>,
@@ -50,7 +49,6 @@ pub(super) struct Booting {
 
 /// A node that is given up.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Removal {
     pub drain_began: Option<u64>,
     /// When the drain deletes the remaining pods.
@@ -77,7 +75,6 @@ pub(super) enum Step {
 
 /// Why no machine is started for a pod.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Refusal {
     NoPool,
     /// A type that wavetank does not know may take the pod.
@@ -99,7 +96,6 @@ pub enum Refusal {
 
 /// Why a node is not given up. Pods are `namespace/name`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Obstacle {
     Annotated,
     AnnotatedPod {

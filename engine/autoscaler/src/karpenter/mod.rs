@@ -48,14 +48,12 @@ pub const DO_NOT_DISRUPT: &str = "karpenter.sh/do-not-disrupt";
 /// The reason of the event about a pod that is deleted because its node is out of time.
 pub const DELETED_BY_FORCE: &str = "Disrupted";
 /// The taint of a node that is given up.
-#[doc(hidden)]
 pub const DISRUPTED: &str = "karpenter.sh/disrupted";
 /// Nodes that are worked on at the same time.
 const WORKERS: usize = 100;
 
 /// What a label on a node tells the model. The real program learns the same from its cloud.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum Mark {
     /// The node differs from its NodePool, or has an old image.
     Drifted,
@@ -82,14 +80,12 @@ impl Mark {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Settings {
     pub pools: Vec<NodePool>,
     pub types: Vec<InstanceType>,
     /// Those in which the cluster has nodes at its start.
     pub zones: BTreeSet<Name>,
     /// Whether `zones` are those of a real cluster, so that a pool with none of them may name a wrong one.
-    #[doc(hidden)]
     pub has_real_zones: bool,
     /// The labels that have the zone as their value. Storage drivers add their own.
     pub zone_keys: BTreeSet<Name>,

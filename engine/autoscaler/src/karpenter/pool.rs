@@ -29,7 +29,6 @@ const ALIASES: [(&str, &str); 5] = [
 ];
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct NodePool {
     pub name: Name,
     pub labels: Labels,
@@ -52,7 +51,6 @@ pub struct NodePool {
 
 /// Why a node is given up, with the names that budgets use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Cause {
     Empty,
     Drifted,
@@ -71,7 +69,6 @@ struct Budget {
 const DEFAULT_BUDGET: Budget = Budget { nodes: 10, is_percentage: true, causes: Vec::new(), window: None };
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
 pub enum PoolError {
     UnknownField { path: String },
     Invalid { path: String, expected: &'static str },

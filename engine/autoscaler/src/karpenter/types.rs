@@ -89,7 +89,6 @@ struct Row<'a> {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct InstanceType {
     pub name: Name,
     /// On demand. [1/1,000,000 $ an hour]

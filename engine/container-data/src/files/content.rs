@@ -58,14 +58,12 @@ impl Content {
     }
 
     /// Content that calls `on_read` when its bytes are first read or changed. Asking for the length is no read.
-    #[doc(hidden)]
     pub fn watched(data: Vec<u8>, on_read: impl FnOnce() + Send + UnwindSafe + 'static) -> Self {
         let watched = Watched { bytes: Bytes::of(data), first_read: LazyLock::new(Box::new(on_read)) };
         Content(Form::Watched(Arc::new(watched)))
     }
 
     /// Tells the watcher, if there is one, that a program has used the bytes.
-    #[doc(hidden)]
     pub fn mark_read(&self) -> &Self {
         if let Form::Watched(watched) = &self.0 {
             LazyLock::force(&watched.first_read);

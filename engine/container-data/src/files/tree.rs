@@ -139,7 +139,6 @@ impl Tree {
     }
 
     /// The number of files and folders below the root.
-    #[doc(hidden)]
     pub fn count_entries(&self) -> u64 {
         let mut count = 0;
         let mut ahead = vec![Tree::ROOT];

@@ -28,7 +28,6 @@ pub struct Images {
 }
 
 /// What a user says of an image's program, whether or not that is simulated.
-#[doc(hidden)]
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Traits {
     /// The ports that speak TLS. All others speak plain HTTP.
@@ -146,14 +145,12 @@ impl Images {
     }
 
     /// Says which server, if any, each entry of a user describes. Their images stay as known or unknown as they are.
-    #[doc(hidden)]
     pub fn set_described_servers(&mut self, entries: Vec<(Image, Option<Service>)>) {
         let (images, servers) = entries.into_iter().map(|(image, server)| (image, server.map(Arc::new))).unzip();
         self.described = Arc::new((Table::of_names(images), servers));
     }
 
     /// The server of an image as a user describes it.
-    #[doc(hidden)]
     pub fn described_server(&self, image: &str) -> Option<&Arc<Service>> {
         let (table, servers) = &*self.described;
         if servers.is_empty() {
@@ -165,21 +162,18 @@ impl Images {
     }
 
     /// Whether a user has described an image; `Some(true)` if the entry names exactly its tag.
-    #[doc(hidden)]
     pub fn describes_tag(&self, image: &str) -> Option<bool> {
         let (name, tag) = parts(image);
         self.described.0.find(name, tag).map(|(entry, _)| entry.tags == tag)
     }
 
     /// Says how the pulls of images end; the first entry that fits holds. They stay as known or unknown as they are.
-    #[doc(hidden)]
     pub fn set_pull_outcomes(&mut self, entries: Vec<(Image, PullOutcome)>) {
         let (images, outcomes) = entries.into_iter().unzip();
         self.pulls = Arc::new((Table::of_names(images), outcomes));
     }
 
     /// How the pull of an image ends, if a user has said so.
-    #[doc(hidden)]
     pub fn pull_outcome(&self, image: &str) -> Option<PullOutcome> {
         let (table, outcomes) = &*self.pulls;
         let (name, tag) = parts(image);
@@ -187,13 +181,11 @@ impl Images {
     }
 
     /// Sets the traits of images; the first matching entry wins. Traits do not turn an unknown image into a known one.
-    #[doc(hidden)]
     pub fn set_traits(&mut self, entries: Vec<(Image, Traits)>) {
         let (images, traits) = entries.into_iter().unzip();
         self.traits = Arc::new((Table::of_names(images), traits));
     }
 
-    #[doc(hidden)]
     pub fn find_traits(&self, image: &str) -> Option<&Traits> {
         let (table, traits) = &*self.traits;
         if traits.is_empty() {
@@ -232,7 +224,6 @@ impl Images {
     }
 
     /// The image's own user, or its account with the number `uid`. An unknown image has the accounts of Debian.
-    #[doc(hidden)]
     pub fn user(&self, image: &str, uid: Option<i64>) -> User {
         let (name, tag) = parts(image);
         let uid = uid.map(|uid| uid.to_string());
@@ -251,7 +242,6 @@ impl Images {
     }
 
     /// The signal that stops containers of an image, if it names one.
-    #[doc(hidden)]
     pub fn stop_signal(&self, image: &str) -> Option<&str> {
         let (name, tag) = parts(image);
         let (image, _) = self.own.find(name, tag).or_else(|| built_in().find(name, tag))?;
@@ -269,7 +259,6 @@ impl Images {
 
     /// Whether an image is known to lack the language with which a program comes, as `nginx` lacks that of `python3`.
     /// `is_official`: whether the image is from the makers of the program after which it is named.
-    #[doc(hidden)]
     pub fn lacks_language_of(&self, image: &str, program: &str, is_official: bool) -> bool {
         let (name, tag) = parts(image);
         let Some(language) = Program::language_of(program) else { return false };
@@ -327,7 +316,6 @@ impl Images {
     }
 
     /// Whether an image has a simulated program that can pass requests to another container.
-    #[doc(hidden)]
     pub fn has_proxy(&self, image: &str) -> bool {
         let (name, tag) = parts(image);
         let found = self.own.find(name, tag).or_else(|| built_in().find(name, tag));
@@ -336,7 +324,6 @@ impl Images {
 
     /// Whether an image of the built-in table has no distribution, and so neither a shell nor `sleep`. `is_official`:
     /// as for [`Images::lacks_language_of`].
-    #[doc(hidden)]
     pub fn is_distroless(&self, image: &str, is_official: bool) -> bool {
         let (name, tag) = parts(image);
         let Some((entry, outline)) = built_in().find(name, tag) else { return false };

@@ -28,7 +28,6 @@ struct Row {
 
 impl Images {
     /// `program`: the first word of the container's command or arguments.
-    #[doc(hidden)]
     pub fn idle_use(&self, image: &str, program: Option<&str>) -> IdleUse {
         static TABLE: OnceLock<Vec<Row>> = OnceLock::new();
         let rows = TABLE.get_or_init(|| table!("idle"));

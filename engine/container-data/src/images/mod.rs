@@ -60,7 +60,6 @@ pub struct Image {
     pub complete: bool,
     /// The languages of `programs.yaml` that it has besides those of its base and its `programs`; it lacks all others.
     /// `None`: not known, unless the image is complete.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub languages: Option<Vec<String>>,
     /// Newest versions of each series, for tags such as `1.25`.
@@ -75,7 +74,6 @@ pub struct Image {
     pub env: Vec<String>,
     pub ports: Vec<u16>,
     /// Time from the start until it listens, if that differs from the entry that it is like. [s]
-    #[doc(hidden)]
     pub starts: Option<f64>,
     /// Whether its server answers probes apart from the queue of its requests.
     pub probes_apart: bool,
@@ -231,7 +229,6 @@ fn text_of(tree: &Tree, path: &str) -> String {
 }
 
 /// When images were built, in seconds since 1970: 2026-04-14. Their files have that time.
-#[doc(hidden)]
 pub const BUILT: i64 = 1_776_124_800;
 
 /// Gives files and directories without a time that of the image.

@@ -74,7 +74,6 @@ pub struct Needs {
 
 impl Page {
     /// The value of one of its rules.
-    #[doc(hidden)]
     pub fn read_rule(&self, name: &str) -> Option<&str> {
         let value = self.headers.iter().find_map(|line| line.strip_prefix(':')?.strip_prefix(name)?.strip_prefix(':'));
         value.map(str::trim)
@@ -83,7 +82,6 @@ impl Page {
 
 impl Service {
     /// Status and text of the reply at a path, for a server that is not run. Rules of pages do not count.
-    #[doc(hidden)]
     pub fn reply_at(&self, path: &str) -> (u16, &str) {
         match self.find_page(path) {
             Some(page) if page.status == 0 => (200, &page.text),
@@ -93,7 +91,6 @@ impl Service {
     }
 
     /// The first page for a path, whatever its rules say.
-    #[doc(hidden)]
     pub fn find_page(&self, path: &str) -> Option<&Page> {
         let path = path.split('?').next().unwrap_or(path);
         self.pages.iter().find(|page| page.path.is_empty() || crate::pattern::fits(&page.path, path))

@@ -29,7 +29,6 @@ impl Files {
     }
 
     /// Says how much of the node's disk is used, with the files of this container. [bytes]
-    #[doc(hidden)]
     pub fn set_disk_usage(&mut self, used: u64) {
         let own = self.disk.as_deref().map_or(0, |disk| self.measure_files_on(disk));
         if let Some(disk) = &mut self.disk {
@@ -38,14 +37,12 @@ impl Files {
     }
 
     /// What the files of a volume take. [bytes]
-    #[doc(hidden)]
     pub fn measure_volume(&self, volume: &str) -> u64 {
         self.volumes.get(volume).map_or(0, |tree| tree.used())
     }
 
     /// Appends up to `bytes` to a file at the mount point of a volume. Returns the size of the device and its used
     /// space, or `None` if the volume is not a writable folder of this container.
-    #[doc(hidden)]
     pub fn grow_volume(&mut self, volume: &str, bytes: u64) -> Option<(u64, u64)> {
         let folder = self.mounts.values().find(|it| *it.volume == *volume && !it.mount.read_only)?.root;
         let (size, used) = self.space(volume);

@@ -10,19 +10,16 @@ const MAX_WAITING: usize = 32;
 
 impl Container {
     /// The features that programs have gone without since the last call, each with what it is assumed to do.
-    #[doc(hidden)]
     pub fn take_assumptions(&mut self) -> BTreeMap<String, &'static str> {
         std::mem::take(&mut self.assumptions)
     }
 
     /// The machines whose architecture programs have asked for since the last call. `None` is the container's own.
-    #[doc(hidden)]
     pub fn take_architecture_reads(&mut self) -> Vec<Option<Arc<str>>> {
         std::mem::take(&mut self.architecture_reads)
     }
 
     /// The first program or device file that was missed since the last call. A real driver could have brought it.
-    #[doc(hidden)]
     pub fn take_missed_driver_file(&mut self) -> Option<String> {
         self.files.missed.of_driver.take()
     }

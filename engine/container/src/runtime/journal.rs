@@ -42,13 +42,11 @@ impl Journal {
 
 impl Container {
     /// Keeps a journal of all processes from now on.
-    #[doc(hidden)]
     pub fn keep_journal(&mut self) {
         self.journal.get_or_insert_default().covers_all = true;
     }
 
     /// Keeps a journal of a program that the host has started, and of its descendants.
-    #[doc(hidden)]
     pub fn keep_journal_of(&mut self, session: Pid) {
         let journal = self.journal.get_or_insert_default();
         journal.sessions.retain(|earlier| self.processes.contains_key(earlier));
@@ -56,13 +54,11 @@ impl Container {
         journal.sessions.insert(session);
     }
 
-    #[doc(hidden)]
     pub fn has_journal(&self) -> bool {
         self.journal.is_some()
     }
 
     /// The entries since the last call.
-    #[doc(hidden)]
     pub fn take_journal(&mut self) -> Vec<(Origin, JournalEntry)> {
         let Some(journal) = &mut self.journal else { return Vec::new() };
         journal.known.clear();
@@ -70,7 +66,6 @@ impl Container {
     }
 
     /// Offers values for unset variables to the input with this number, and to later inputs until the next offer.
-    #[doc(hidden)]
     pub fn offer_values(&mut self, input: u32, values: BTreeMap<String, String>) {
         if let Some(journal) = &mut self.journal
             && journal.offers.values().next_back() != Some(&values)
@@ -80,7 +75,6 @@ impl Container {
     }
 
     /// Whether a shell has assigned or unset a variable since the journal began.
-    #[doc(hidden)]
     pub fn has_assigned(&self, name: &str) -> bool {
         self.journal.as_ref().is_some_and(|journal| journal.assigned.contains(name))
     }

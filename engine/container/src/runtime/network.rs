@@ -27,13 +27,11 @@ impl Container {
     }
 
     /// The numbers of its open ports, of TCP and of UDP.
-    #[doc(hidden)]
     pub fn open_ports(&self) -> impl Iterator<Item = u16> {
         self.ports.keys().chain(self.streams.sockets.datagram_ports.keys()).copied()
     }
 
     /// Its open ports, with the addresses to which they are bound.
-    #[doc(hidden)]
     pub fn bound_ports(&self) -> impl Iterator<Item = (Protocol, SocketAddrV4)> {
         let tcp = self.ports.keys().map(|port| (Protocol::Tcp, *port));
         let udp = self.streams.sockets.datagram_ports.keys().map(|port| (Protocol::Udp, *port));
@@ -44,27 +42,23 @@ impl Container {
     }
 
     /// Whether the server at a TCP port has got a stop signal, and only finishes its work.
-    #[doc(hidden)]
     pub fn is_shutting_down(&self, port: u16) -> bool {
         let program = self.ports.get(&port).and_then(|pid| self.processes.get(pid)?.program.as_ref());
         program.is_some_and(|program| program.is_shutting_down())
     }
 
     /// Whether the server at a TCP port speaks TLS. `None` if that is not simulated.
-    #[doc(hidden)]
     pub fn speaks_tls(&self, port: u16) -> Option<bool> {
         self.processes.get(self.ports.get(&port)?)?.program.as_ref()?.speaks_tls(port)
     }
 
     /// The ports of the pod to which a proxy passes a request. Empty if the answer depends on none of them.
-    #[doc(hidden)]
     pub fn find_backends(&self, port: u16, path: &str) -> Vec<u16> {
         let programs = self.processes.values().filter_map(|process| process.program.as_ref());
         programs.flat_map(|program| program.find_backends(port, path)).collect()
     }
 
     /// A number that changes when a port opens or closes, or its server shuts down or reads its configuration.
-    #[doc(hidden)]
     pub fn ports_version(&self) -> u64 {
         let mut version = self.configurations;
         for (protocol, address) in self.bound_ports() {

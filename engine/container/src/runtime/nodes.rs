@@ -25,7 +25,6 @@ pub(crate) struct NodeRequests {
 
 impl Container {
     /// Describes a node for the next [`Container::run`].
-    #[doc(hidden)]
     pub fn set_node_view(&mut self, name: &str, view: NodeView) {
         assert!(view.used_memory <= view.memory, "{name} uses more memory than it has");
         self.files.set_node_view(name, view);
@@ -33,24 +32,20 @@ impl Container {
     }
 
     /// The node without whose description the programs do not go on.
-    #[doc(hidden)]
     pub fn take_wanted_view(&mut self) -> Option<Arc<str>> {
         self.nodes.view.take()
     }
 
     /// The nodes on which commands are about to read the logs of containers.
-    #[doc(hidden)]
     pub fn take_wanted_logs(&mut self) -> BTreeSet<Arc<str>> {
         std::mem::take(&mut self.nodes.logs)
     }
 
-    #[doc(hidden)]
     pub fn take_node_signals(&mut self) -> Vec<(Arc<str>, Pid, Signal)> {
         std::mem::take(&mut self.nodes.signals)
     }
 
     /// The process of a program of the host that has made a request.
-    #[doc(hidden)]
     pub fn process_awaiting(&self, request: u64) -> Option<Pid> {
         self.processes.iter().find(|(_, process)| process.wait == Wait::Reply(request)).map(|(pid, _)| *pid)
     }

@@ -11,7 +11,6 @@ const MAX_WAITING: usize = 64;
 
 /// The command for which a process works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Origin {
     /// The program that the host has started.
     pub session: Pid,
@@ -21,7 +20,6 @@ pub struct Origin {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct ReportedNotice {
     pub origin: Origin,
     pub at: Instant,
@@ -30,13 +28,11 @@ pub struct ReportedNotice {
 
 impl Container {
     /// The notices since the last call.
-    #[doc(hidden)]
     pub fn take_notices(&mut self) -> Vec<ReportedNotice> {
         std::mem::take(&mut self.notices)
     }
 
     /// Gives a number to all that is typed at a terminal from now on.
-    #[doc(hidden)]
     pub fn number_input(&mut self, session: Pid, number: u32) {
         if let Some(session) = self.streams.sessions.get_mut(&session) {
             session.input_number = number;
@@ -44,13 +40,11 @@ impl Container {
     }
 
     /// The command for which a request was made, while a process waits for the reply.
-    #[doc(hidden)]
     pub fn find_origin(&self, request: u64) -> Option<Origin> {
         self.origin_of(self.find_waiting(request)?)
     }
 
     /// Reports a notice of a program that the host runs for a request.
-    #[doc(hidden)]
     pub fn report_notice_for(&mut self, request: u64, notice: Notice) {
         if let Some(pid) = self.find_waiting(request) {
             self.report_notice(pid, notice);

@@ -28,19 +28,16 @@ pub trait Program: Debug + Send + Sync {
     }
 
     /// For a server: whether it has got a stop signal, and only finishes its work.
-    #[doc(hidden)]
     fn is_shutting_down(&self) -> bool {
         false
     }
 
     /// For a server: whether one of its ports speaks TLS. `None` if that is not simulated.
-    #[doc(hidden)]
     fn speaks_tls(&self, _port: u16) -> Option<bool> {
         None
     }
 
     /// For a proxy: the ports of its own pod of which one has to be open for it to answer a request.
-    #[doc(hidden)]
     fn find_backends(&self, _port: u16, _path: &str) -> Vec<u16> {
         Vec::new()
     }

@@ -361,14 +361,8 @@ impl System<'_> {
     }
 
     /// Writes text to standard error.
-    #[doc(hidden)]
     pub fn print_error(&mut self, text: impl AsRef<[u8]>) {
         self.write_all(Fd::STDERR, text.as_ref()).ok();
-    }
-
-    #[deprecated(note = "use `print_error`")]
-    pub fn complain(&mut self, text: impl AsRef<[u8]>) {
-        self.print_error(text);
     }
 
     /// Whether a descriptor is a terminal.

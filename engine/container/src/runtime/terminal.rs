@@ -28,7 +28,6 @@ impl Container {
     }
 
     /// Whether a process belongs to a job that no shell waits for.
-    #[doc(hidden)]
     pub fn is_in_background(&self, pid: Pid) -> bool {
         let table = &self.files.processes.table;
         let mut ancestors = std::iter::successors(table.get(&pid), |info| table.get(&info.parent));
@@ -65,7 +64,6 @@ impl Container {
 
     /// Whether the program that has made a request reads a pipe or a file of its own. One that was read before
     /// may be that of a `while read` loop, which must not lose its lines.
-    #[doc(hidden)]
     pub fn has_own_input(&self, request: u64) -> bool {
         let input = self.caller(request).and_then(|caller| self.opened(caller.pid, crate::Fd::STDIN));
         input.is_some_and(|input| self.streams.is_unread(input))

@@ -67,7 +67,6 @@ impl Forecast {
     }
 
     /// Whether it is a script whose last command cannot take the place of the shell, as in `server; echo done`.
-    #[doc(hidden)]
     pub fn keeps_shell(&self) -> bool {
         self.keeps_shell
     }

@@ -175,7 +175,6 @@ impl HostProgram {
 
 impl crate::Container {
     /// Installs a program that the host runs, in place of a tool with that name.
-    #[doc(hidden)]
     pub fn leave_to_host(&mut self, name: &str) {
         for folder in ["/usr/local/bin", "/usr/bin"] {
             self.files.root_mut().put(&format!("{folder}/{name}"), Node::binary(HostProgram::BINARY, 1));

@@ -21,7 +21,6 @@ impl CustomController {
     }
 
     /// Its side of the leader election, with the connection for that.
-    #[doc(hidden)]
     pub fn candidate(&mut self) -> Option<(&mut LeaderElection, &mut Connection)> {
         Some((self.election.as_mut()?, &mut self.connection))
     }

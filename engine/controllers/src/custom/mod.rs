@@ -177,7 +177,6 @@ impl CustomController {
     }
 
     /// Makes a running process read one more kind, until it ends.
-    #[doc(hidden)]
     pub fn also_read(&mut self, kind: Kind, out: &mut Effects) {
         if self.running && self.store(kind).is_none() {
             let mut added = informer(&self.spec, kind);

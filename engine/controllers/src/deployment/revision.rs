@@ -45,15 +45,6 @@ pub fn max_revision<'a>(sets: impl IntoIterator<Item = &'a Annotations>) -> i64 
     sets.into_iter().filter_map(revision).fold(0, i64::max)
 }
 
-/// The second highest revision, which `rollout undo` restores.
-#[deprecated(note = "the simulator does not use it")]
-pub fn last_revision<'a>(sets: impl IntoIterator<Item = &'a Annotations>) -> i64 {
-    let step = |(max, second): (i64, i64), revision| {
-        if revision >= max { (revision, max) } else { (max, second.max(revision)) }
-    };
-    sets.into_iter().filter_map(revision).fold((0, 0), step).1
-}
-
 /// The name of a ReplicaSet. The Deployment's name is truncated if necessary.
 pub fn replica_set_name(deployment: &str, hash: &str) -> String {
     let room = MAX_NAME.saturating_sub(hash.len() + 1);
@@ -162,12 +153,10 @@ mod tests {
     }
 
     #[test]
-    #[expect(deprecated, reason = "`last_revision` is released")]
     fn revisions_that_are_no_numbers_are_passed_over() {
         let sets = ["3", "x", "5", "4"].map(|text| annotations(&[(REVISION, text)]));
-        assert_eq!((max_revision(&sets), last_revision(&sets)), (5, 4));
-        assert_eq!((max_revision(&[annotations(&[])]), last_revision(&[annotations(&[])])), (0, 0));
-        assert_eq!(last_revision(&sets[..1]), 0);
+        assert_eq!(max_revision(&sets), 5);
+        assert_eq!(max_revision(&[annotations(&[])]), 0);
     }
 
     #[test]

@@ -111,7 +111,6 @@ impl Controller for HorizontalPodAutoscalerController {
     type Inputs = Inputs;
     type Outcome = Outcome;
 
-    #[doc(hidden)]
     fn read_flags(&mut self, flags: &ManagerFlags) {
         self.flags = flags.autoscalers;
     }

@@ -103,12 +103,10 @@ impl Controller for NodeLifecycleController {
     /// Whether all pods were marked.
     type Outcome = bool;
 
-    #[doc(hidden)]
     fn period(flags: &ManagerFlags) -> Option<Duration> {
         Some(flags.nodes.period)
     }
 
-    #[doc(hidden)]
     fn read_flags(&mut self, flags: &ManagerFlags) {
         self.flags = flags.nodes;
         self.zones.flags = flags.nodes;
@@ -143,7 +141,6 @@ impl Controller for NodeLifecycleController {
         }
     }
 
-    #[doc(hidden)]
     fn find_cause(&self, key: &Key) -> Option<RecordId> {
         let node = match &*key.namespace {
             HEALTH if !self.pass.get(&key.name)?.unknown => &key.name,

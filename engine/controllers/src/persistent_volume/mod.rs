@@ -101,7 +101,6 @@ impl Controller for PersistentVolumeBinder {
     type Inputs = Inputs;
     type Outcome = ();
 
-    #[doc(hidden)]
     fn period(flags: &ManagerFlags) -> Option<Duration> {
         Some(flags.claim_sync)
     }

@@ -231,18 +231,6 @@ pub fn available(ready_since: Option<Instant>, min_ready: Duration, now: Instant
     ready_since.is_some_and(|since| min_ready == Duration::ZERO || since + min_ready <= now)
 }
 
-/// Time until the next ready pod becomes available. The ReplicaSet must be enqueued then, as no event does it. `None`
-/// if all are available. Kubernetes: FindMinNextPodAvailabilityCheck.
-#[deprecated(note = "the controller does not use it, and checks a nanosecond later")]
-pub fn next_availability_check(
-    ready_since: impl IntoIterator<Item = Instant>,
-    min_ready: Duration,
-    now: Instant,
-) -> Option<Duration> {
-    let left = ready_since.into_iter().map(|since| (since + min_ready).since(now));
-    left.filter(|left| *left > Duration::ZERO && min_ready > Duration::ZERO).min()
-}
-
 /// The change of the condition ReplicaFailure.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FailureCondition {

@@ -86,12 +86,6 @@ impl<P: Payload, S: Clone> Raft<P, S> {
         self.offer(to);
     }
 
-    /// The target of the running leadership transfer.
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn transferring(&self) -> Option<u8> {
-        self.transfer.map(|(to, _)| to)
-    }
-
     /// Sends a snapshot to a member that needs one.
     pub fn send_snapshot(&mut self, to: u8, snapshot: Arc<Snapshot<S>>, at: Moment) {
         if let Some(peer) = self.progress.get_mut(&to) {

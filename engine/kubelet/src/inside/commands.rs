@@ -46,7 +46,6 @@ impl Kubelet {
     }
 
     /// Reports a notice of a client that a program in a container has called.
-    #[doc(hidden)]
     pub fn report_notice(&mut self, place: &protocol::inside::Place, request: u64, notice: Notice) {
         if let Some(worker) = self.pods.get_mut(&place.pod).filter(|worker| worker.is_at(place))
             && let Some(inside) = worker.inside_mut(place.container.into())
@@ -56,7 +55,6 @@ impl Kubelet {
     }
 
     /// Takes what the open commands in a command's container have done since the last call.
-    #[doc(hidden)]
     pub fn take_journal(&mut self, of: &CommandId) -> Vec<JournalEntry> {
         let Some(worker) = self.pods.get_mut(&of.pod) else { return Vec::new() };
         let Some(n) = worker.containers().position(|container| container.name == of.container) else {

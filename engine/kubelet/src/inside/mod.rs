@@ -134,7 +134,6 @@ impl Kubelet {
     }
 
     /// The open containers of a pod whose volumes are out of date until [`Kubelet::open`] is called for them again.
-    #[doc(hidden)]
     pub fn list_unsynced_containers(&self, pod: Uid) -> Vec<Place> {
         let Some(worker) = self.pods.get(&pod) else { return Vec::new() };
         let is_paused = |n: &usize| worker.locate(*n).1.program.inside.as_deref().is_some_and(|it| it.has_paused_syncs);
@@ -147,7 +146,6 @@ impl Kubelet {
     }
 
     /// The pods of this node that have not ended.
-    #[doc(hidden)]
     pub fn list_active_pods(&self) -> Vec<Arc<Object>> {
         self.pods
             .values()

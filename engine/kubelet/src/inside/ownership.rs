@@ -34,19 +34,16 @@ pub fn claim_for_group(tree: &mut Arc<Tree>, spec: &api::PodSpec) {
 }
 
 /// Whether a pod leaves the files of a volume alone if its root has the pod's group.
-#[doc(hidden)]
 pub fn may_skip(spec: &api::PodSpec) -> bool {
     let policy = spec.security_context.as_ref().and_then(|context| context.fs_group_change_policy.as_deref());
     policy == Some("OnRootMismatch")
 }
 
 /// Whether the root of a volume is as a change to this group leaves it.
-#[doc(hidden)]
 pub fn has_group(tree: &Tree, group: u32) -> bool {
     tree.get(Tree::ROOT).is_some_and(|root| root.gid == group && mode_for_group(root, false) == root.mode)
 }
 
-#[doc(hidden)]
 pub fn fs_group(spec: &api::PodSpec) -> Option<u32> {
     spec.security_context.as_ref()?.fs_group.map(|group| group as u32)
 }
@@ -60,7 +57,6 @@ pub(super) fn fs_user(spec: &api::PodSpec) -> Option<u32> {
 }
 
 /// Lets a group read all files, and write them unless the volume is read-only.
-#[doc(hidden)]
 pub fn give_to_group(tree: &mut Tree, group: u32, read_only: bool) {
     let mut ahead = vec![Tree::ROOT];
     while let Some(id) = ahead.pop() {

@@ -50,18 +50,6 @@ impl Kubelet {
         })
     }
 
-    /// Whether a pod accepts connections at a TCP port.
-    #[deprecated = "use `may_accept`, which knows UDP"]
-    pub fn accepts(&self, pod: Uid, port: u16, now: Instant) -> bool {
-        self.may_accept(pod, Port::tcp(port), now)
-    }
-
-    /// The pod that has a TCP port of the node (`hostPort`) on all its addresses, and its own port.
-    #[deprecated = "use `pod_at_host_port`, which knows UDP and `hostIP`"]
-    pub fn pod_with_host_port(&self, port: u16) -> Option<(Uid, u16)> {
-        self.pod_at_host_port(Ipv4Addr::UNSPECIFIED, Port::tcp(port))
-    }
-
     /// The pod with an address of this node's range that runs; with the node's own address, the one that has the port.
     pub fn pod_with_address(&self, address: Ipv4Addr, port: u16) -> Option<Uid> {
         self.pod_at_port(address, Port::tcp(port))
@@ -89,7 +77,6 @@ impl Kubelet {
     }
 
     /// Tells a program the open ports of its pod, whose containers are open.
-    #[doc(hidden)]
     pub fn answer_ports(&mut self, place: &Place, id: u64, setup: &Setup, out: &mut Effects) {
         let mut ports = Vec::new();
         self.with_worker(place.pod, setup, out, |worker, ctx| ports = worker.list_ports(ctx));

@@ -9,7 +9,6 @@ use objects::{Node, Object};
 use protocol::client::beats::Beats;
 use protocol::setup::Setup;
 
-#[doc(hidden)]
 impl Kubelet {
     /// Its Lease, if the last renewal has succeeded in time and the one that is due would do nothing else.
     pub fn lease_renewed_as_usual(&self, setup: &Setup, now: Instant) -> Option<&Arc<Object>> {

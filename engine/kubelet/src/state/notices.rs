@@ -7,7 +7,6 @@ use kernel::Instant;
 const MAX_KEPT: usize = 32;
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct KeptNotice {
     /// It grows with each notice of a container's run, from 1.
     pub number: u64,

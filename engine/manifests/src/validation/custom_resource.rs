@@ -39,18 +39,6 @@ pub fn custom(
     CustomWrite { namespaced, schema, ..CustomWrite::new(meta, content) }.validate(&mut Vec::new())
 }
 
-/// Validates an updated custom resource.
-#[deprecated(note = "use `CustomWrite::validate`, with `old` set")]
-pub fn custom_update(
-    new: &ObjectMeta,
-    old: &ObjectMeta,
-    schema: Option<&Schema>,
-    content: &Map<String, Value>,
-    old_content: &Map<String, Value>,
-) -> Vec<FieldError> {
-    CustomWrite { old: Some((old, old_content)), schema, ..CustomWrite::new(new, content) }.validate(&mut Vec::new())
-}
-
 impl<'a> CustomWrite<'a> {
     /// A new object without a namespace and a schema.
     pub fn new(meta: &'a ObjectMeta, content: &'a Map<String, Value>) -> Self {

@@ -72,8 +72,6 @@ mod workloads;
 pub use crate::names;
 pub use api_service::{api_service, api_service_status};
 pub use applied::applied_custom;
-#[allow(deprecated, reason = "its path is released")]
-pub use custom_resource::custom_update;
 pub use custom_resource::{CustomWrite, custom};
 pub use definitions::{approval, definition, definition_status, definition_update, definition_warnings};
 pub use field::{ErrorType, Errors, FieldError, Path};

@@ -115,12 +115,6 @@ impl Defined {
     pub fn scale_of(&self, api_version: &str) -> Option<&ScalePaths> {
         self.version(api_version).and_then(|version| version.scale.as_ref()).or(self.scale.as_ref())
     }
-
-    /// Whether a version allows to select by this field.
-    #[deprecated(note = "each version has its own fields: use `Version::selectable`")]
-    pub fn selects(&self, field: &str) -> bool {
-        self.versions.iter().any(|version| version.selectable.iter().any(|path| path == field))
-    }
 }
 
 impl Version {

@@ -307,7 +307,6 @@ impl Kind {
     }
 
     /// `Deployment` for `deployment`: client-go's mapper also knows a built-in kind in lower case. Other names stay.
-    #[doc(hidden)]
     pub fn respell(name: &str) -> &str {
         if name.contains(char::is_uppercase) {
             return name;

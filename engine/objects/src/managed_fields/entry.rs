@@ -93,7 +93,6 @@ impl Manager {
 
 impl Managers {
     /// The managers that a client has sent to replace these, which are those of `object`.
-    #[doc(hidden)]
     #[must_use]
     pub fn replaced_by(&self, entries: Vec<Entry>, object: &Value, of: Type<'_>) -> Managers {
         // A component's status is stored compactly, but shown as a list of fields. If a client sends such an entry back

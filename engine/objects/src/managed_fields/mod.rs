@@ -106,7 +106,6 @@ impl Conflicts {
     }
 
     /// The conflicts over fields that `manifest` does not state, or that `live` has with another value.
-    #[doc(hidden)]
     pub fn not_stated_in(mut self, manifest: &Value, live: &Value, of: Type<'_>) -> Option<Conflicts> {
         let changes = compare::compare(manifest, live, of);
         let stated = compare::fields_of(manifest, of);
@@ -227,7 +226,6 @@ impl Managers {
 
     /// The managers as a write reads them. A `scale` can leave two entries for one client, and then the later entry
     /// counts.
-    #[doc(hidden)]
     #[must_use]
     pub fn decoded(&self) -> Managers {
         let mut managers: Vec<Manager> = Vec::with_capacity(self.0.len());

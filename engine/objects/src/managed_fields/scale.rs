@@ -9,7 +9,6 @@ use super::{Conflicts, Fields, Manager, Managers, Operation, Writer, same};
 
 impl Managers {
     /// Records an update of a Scale from `live` replicas to `wanted`. `path` leads to the replicas of the object.
-    #[doc(hidden)]
     #[must_use]
     pub fn scaled(&self, path: &[&str], live: i32, wanted: i32, writer: Writer) -> Managers {
         let replicas = Fields::of(&[path]);

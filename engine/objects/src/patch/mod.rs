@@ -54,7 +54,6 @@ fn object(patch: &Value) -> Result<&Map<String, Value>, String> {
 }
 
 /// Merge patch, RFC 7396.
-#[doc(hidden)]
 pub fn merge(target: &mut Value, patch: &Value) {
     let Value::Object(patch) = patch else {
         *target = patch.clone();

@@ -78,7 +78,6 @@ impl RequiredNodes {
     }
 
     /// The labels of a node must match one of these.
-    #[doc(hidden)]
     pub fn list_selectors(&self) -> Vec<Selector> {
         let common = self.labels.clone().unwrap_or_else(Selector::everything);
         match &self.terms {

@@ -56,7 +56,6 @@ impl Connection {
     }
 
     /// The same for a process with these limits.
-    #[doc(hidden)]
     pub fn reopen_with(&mut self, (qps, burst): (u32, u32)) {
         self.qps = qps;
         self.burst = burst;
@@ -79,7 +78,6 @@ impl Connection {
     }
 
     /// Counts requests that were left out, so that later ones have their usual numbers and random draws.
-    #[doc(hidden)]
     pub fn skip(&mut self, agent: Agent, count: u64) {
         self.next += count;
         self.agents.get_mut(&agent).expect("only repetitions are left out").sent += count;

@@ -168,7 +168,6 @@ impl Informer {
     }
 
     /// Calls [`Informer::watch_ended`], records the back-off, and sets the timer `rewatch` for its end.
-    #[doc(hidden)]
     pub fn plan_rewatch(
         &mut self,
         status: Option<&Status>,

@@ -70,7 +70,6 @@ pub enum Verdict {
 }
 
 /// Finds a series of events again without its key, until ended series are next dropped.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct SeriesMark {
     sweep: Instant,
@@ -179,7 +178,6 @@ impl Recorder {
     }
 
     /// The series of the warnings with this reason and action about one version of an object.
-    #[doc(hidden)]
     pub fn find_series(&self, regarding: &ObjectReference, reason: Text, action: Text) -> Option<SeriesMark> {
         let key = SeriesKey::new(regarding, EventType::Warning, reason, Some(Box::new(action)));
         Some(SeriesMark { sweep: self.series.sweep, place: self.series.events.get_index_of(&key)? })
@@ -187,7 +185,6 @@ impl Recorder {
 
     /// Counts one more event of a series, without a trace record. Returns false if counting is not enough, and the
     /// caller has to record the event.
-    #[doc(hidden)]
     pub fn continue_series(&mut self, mark: SeriesMark, now: Instant) -> bool {
         let is_valid = mark.sweep == self.series.sweep && now.since(mark.sweep) < SERIES_QUIET;
         if !is_valid || !self.is_idle() || self.series.events[mark.place].count < 2 {

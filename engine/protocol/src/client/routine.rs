@@ -71,13 +71,10 @@ pub enum Effect {
     /// Add a note to the trace; it becomes the cause of what follows.
     Note(What),
     /// Report an assumption.
-    #[doc(hidden)]
     Assume(Box<AssumptionReport>),
     /// Requeue the key after a wait whose reason is known.
-    #[doc(hidden)]
     Wait(Awaited, Duration),
     /// Requeue the key for the next round of a periodic timer.
-    #[doc(hidden)]
     Repeat(Origin, Duration),
 }
 
@@ -104,7 +101,6 @@ pub type Then<'a> = &'a dyn Fn(usize, &Outcome, &mut Asked);
 
 /// A [`Then`] that outlives the run of its reconcile.
 #[derive(Clone)]
-#[doc(hidden)]
 pub struct ReplyHandler(Arc<HandleReply>);
 
 type HandleReply = dyn Fn(usize, &Outcome, &mut Asked) + Send + Sync;
@@ -149,13 +145,11 @@ impl Answers {
     }
 
     /// Says that the requests from this slot on are a batch.
-    #[doc(hidden)]
     pub fn follow_batch(&mut self, first: usize, handler: ReplyHandler) {
         self.batch = Some((first, handler));
     }
 
     /// The effects of the latest reply, if a batch still waits for others. `None` if the reconcile has to run.
-    #[doc(hidden)]
     pub fn handle_latest_reply(&self, carried_out: usize) -> Option<Vec<Effect>> {
         let (first, handler) = self.batch.as_ref()?;
         if self.arrivals.len() == self.slots.len() {
@@ -188,7 +182,6 @@ pub struct Routine<'a> {
     asked: Asked,
     pub calls: Vec<Call>,
     /// Given if `calls` are a batch.
-    #[doc(hidden)]
     pub handler: Option<ReplyHandler>,
 }
 
@@ -209,7 +202,6 @@ impl<'a> Routine<'a> {
     }
 
     /// Number of requests so far.
-    #[doc(hidden)]
     pub fn requests(&self) -> usize {
         self.cursor
     }
@@ -233,7 +225,6 @@ impl<'a> Routine<'a> {
 
     /// [`Routine::call_all`] for a reconcile that is costly to run. It runs again only after the last of the replies,
     /// and `then` alone handles the others.
-    #[doc(hidden)]
     pub fn call_batch(
         &mut self,
         n: usize,

@@ -16,7 +16,6 @@ pub struct KubeletConfiguration {
     /// Maximum number of concurrent pulls if they are not serialized; `None`: no limit. – maxParallelImagePulls, none.
     pub max_parallel_image_pulls: Option<u32>,
     /// How many sandboxes and containers the runtime creates or starts at once. – not a Kubernetes setting
-    #[doc(hidden)]
     pub max_parallel_starts: Option<u32>,
     /// Share of an image in layers common to all images of its repository, which a node pulls once. [per mille] – not a
     /// Kubernetes setting; 0: every image is one layer.
@@ -35,9 +34,7 @@ pub struct KubeletConfiguration {
     /// suggests.
     pub image_programs: bool,
     /// Whether programs and their probes are assumed to work, and are not simulated, unless the user describes them.
-    #[doc(hidden)]
     pub programs_work: bool,
-    #[doc(hidden)]
     pub timings: ProgramTimings,
     /// Whether scripts that cannot fail, such as `sleep 5; exit 1`, are run as well, and not predicted.
     pub every_script: bool,
@@ -47,7 +44,6 @@ pub struct KubeletConfiguration {
     pub images: Images,
     /// Eviction thresholds. – evictionHard, evictionSoft, evictionSoftGracePeriod, evictionMinimumReclaim.
     pub thresholds: Vec<Threshold>,
-    #[doc(hidden)]
     pub reserves: Reserves,
     /// Maximum grace period of a pod evicted by a soft threshold. [s] – evictionMaxPodGracePeriod, 0.
     pub eviction_max_pod_grace: u64,

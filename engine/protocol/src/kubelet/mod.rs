@@ -5,10 +5,8 @@ mod image;
 mod probe;
 mod program_override;
 pub(crate) mod pull;
-#[doc(hidden)]
 pub mod reserves;
 pub mod schedule;
-#[doc(hidden)]
 pub mod storage;
 pub mod timing;
 
@@ -67,14 +65,11 @@ pub enum KubeletEvent {
     /// Time to try again to create the node's CSINode.
     CreateCsiNode,
     /// The node's ResourceSlices may differ from its devices.
-    #[doc(hidden)]
     SyncSlices,
     /// The expansion of this claim has begun, or waits for a kubelet. It stands for the requests with which a real
     /// kubelet reads every claim at every sync of a pod.
-    #[doc(hidden)]
     ClaimExpands(Box<Key>),
     /// Time for the sync of a pod whose claim is being expanded.
-    #[doc(hidden)]
     SyncClaims,
 }
 
@@ -96,12 +91,9 @@ pub enum PodEvent {
     /// Time to retry the pod's volumes.
     Mount,
     /// The change of owner that has held up the end of the pod is over.
-    #[doc(hidden)]
     Unmount,
     /// The next pull of the pod may start.
     Pull,
-    #[deprecated(note = "never sent: a sync retries failed pulls")]
-    PullAgain,
     /// The work queue requests a sync of the pod.
     Retry,
     Created,
@@ -118,16 +110,12 @@ pub enum PodEvent {
     Turn(u16, u32),
     /// The pod's `activeDeadlineSeconds` have passed.
     Deadline,
-    #[deprecated(note = "never sent: a sync retries a failed resize")]
-    Resize,
     /// The container's program starts to listen; its index and the run for which this holds.
     Listening(u16, u32),
     /// A simulated program in the container continues; its index and the run for which this holds.
     Wake(u16, u32),
     /// The container has ended.
     Ended(u16, u32),
-    #[deprecated(note = "never sent: a sync restarts containers")]
-    Restart(u16),
     /// The pod's sandbox has stopped.
     Stopped,
     /// Time to report the pod's status.

@@ -63,7 +63,6 @@ pub enum Outcome {
     /// The program reports that it is not ready.
     Unready,
     /// The probe uses HTTPS, and the port does not speak TLS.
-    #[doc(hidden)]
     NotTls,
 }
 

@@ -46,16 +46,12 @@ pub enum Override {
     /// The memory of the pod's demand has changed. [bytes]
     Holds(i64),
     /// The result of an attempt to mount the pod's volumes.
-    #[doc(hidden)]
     Mounts(MountOutcome),
     /// These volumes of the pod grow from now on, and no others.
-    #[doc(hidden)]
     Grows(Arc<[Growth]>),
     /// The component of the control plane in the container may fail its probes from now on.
-    #[doc(hidden)]
     Doubted,
     /// That component answers a probe.
-    #[doc(hidden)]
     Answers {
         which: ProbeKind,
         outcome: Outcome,

@@ -24,7 +24,6 @@ pub struct PullRequest {
     /// Time until the registry responds that an image is missing.
     pub refusal: Duration,
     /// Set if the image is private, and the pod has no login for it.
-    #[doc(hidden)]
     pub denial: Option<Failure>,
 }
 
@@ -37,10 +36,8 @@ pub enum Failure {
     Refused,
     TooManyRequests,
     /// The image is private, and the pod has no credentials for its registry.
-    #[doc(hidden)]
     NoLogin,
     /// The registry accepts none of the pod's credentials.
-    #[doc(hidden)]
     WrongLogin,
 }
 

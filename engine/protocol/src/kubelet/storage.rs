@@ -41,7 +41,6 @@ pub struct Growth {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Writing {
     /// The program writes `bytes` in each `period`. Neither is zero.
     pub bytes: u64,
@@ -52,7 +51,6 @@ pub struct Writing {
 
 /// What a program does when a write fails for lack of space.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum WhenFull {
     Continues,
     /// Its readiness probe fails until there is space again.

@@ -14,7 +14,6 @@ use crate::setup::Profile;
 const VERSION: u64 = 1;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProfileError {
     /// Counted from 1.
     pub line: usize,
@@ -22,7 +21,6 @@ pub struct ProfileError {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Cause {
     #[error("this is not valid TOML: {0}")]
     Syntax(String),

@@ -12,7 +12,6 @@ const MAX_BUCKETS: usize = 1_000;
 
 /// What is wrong with a value. The message continues a sentence that begins with the key.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum ValueError {
     #[error("must be a duration like \"500ms\" or \"1m30s\", not {0}")]
     Duration(String),

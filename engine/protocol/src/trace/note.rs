@@ -22,13 +22,11 @@ pub struct Note {
     pub object: Option<(Kind, Key)>,
     pub what: What,
     /// Only for a request or a reply. It is not part of the fingerprint.
-    #[doc(hidden)]
     pub details: Option<Box<RequestDetails>>,
 }
 
 /// What only some requests have.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[doc(hidden)]
 pub struct RequestDetails {
     /// The user that the client has named, in place of its own.
     pub user: Option<Arc<str>>,
@@ -152,10 +150,8 @@ pub enum What {
     /// A hook, signal, probe result, exit or restart of one container of a pod.
     Container(Box<ContainerNote>),
     /// A component waits.
-    #[doc(hidden)]
     Wait(Wait),
     /// The script changes something by other means than a command or a fault, for example the load of a workload.
-    #[doc(hidden)]
     Input {
         text: Arc<str>,
     },
@@ -163,7 +159,6 @@ pub enum What {
 
 /// A step in the life of a container. Its creation, start and readiness are [`PodStep`]s.
 #[derive(Clone, Debug, Hash, PartialEq)]
-#[non_exhaustive]
 pub struct ContainerNote {
     /// The container's name.
     pub container: Arc<str>,
@@ -183,7 +178,6 @@ impl ContainerNote {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum ContainerStep {
     /// The detail is `postStart` or `preStop`, also in the next three.
     HookStarted,
@@ -241,7 +235,6 @@ pub struct Passing {
     /// From the first to the last lost request.
     pub lasted: Duration,
     /// The number of the node whose rules have routed the first lost request.
-    #[doc(hidden)]
     pub via: Option<u32>,
 }
 
@@ -408,7 +401,6 @@ impl std::hash::Hash for Scheduling {
 
 impl Note {
     /// A note about a wait that concerns an object.
-    #[doc(hidden)]
     pub fn wait(by: Agent, (kind, key): (Kind, Key), awaited: Awaited, length: Duration) -> Self {
         Note::about(by, kind, key, What::Wait(Wait::new(awaited, length)))
     }

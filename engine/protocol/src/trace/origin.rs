@@ -6,7 +6,6 @@ use kernel::out::RecordId;
 ///
 /// A periodic timer fires whatever has happened before, so it must not pass on the cause of its last round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Origin {
     /// An input of the script or of a client outside the cluster, such as a command or a fault.
     Script,

@@ -23,16 +23,13 @@ pub struct Record {
     pub cause: RecordId,
     pub note: Note,
     /// Why the record has no cause.
-    #[doc(hidden)]
     pub origin: Option<Origin>,
     /// A second record that explains this one, usually by having held it up; 0: none.
-    #[doc(hidden)]
     pub behind: RecordId,
 }
 
 impl Record {
     /// `cause` may stand for an origin.
-    #[doc(hidden)]
     pub fn new(id: RecordId, at: Instant, cause: RecordId, note: Note) -> Self {
         let origin = Origin::of_cause(cause);
         let cause = if origin.is_some() { RecordId(0) } else { cause };
@@ -104,7 +101,6 @@ impl Trace {
     }
 
     /// Sets [`Record::behind`] of the latest record.
-    #[doc(hidden)]
     pub fn put_last_behind(&mut self, behind: RecordId) {
         if let Some(last) = self.records.last_mut() {
             last.behind = behind;
@@ -112,7 +108,6 @@ impl Trace {
     }
 
     /// Number of records in the fingerprint. Unlike the ids, it does not depend on the level.
-    #[doc(hidden)]
     pub fn count_steps(&self) -> u64 {
         self.next - 1 - self.explanations
     }

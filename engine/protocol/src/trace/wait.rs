@@ -4,7 +4,6 @@ use kernel::Duration;
 
 /// A wait. The cause of its record is what has made the wait necessary, and the record is the cause of what follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct Wait {
     pub awaited: Awaited,
     /// Zero if the record is written at the end of the wait. The wait then began with its cause.
@@ -19,7 +18,6 @@ impl Wait {
 
 /// What a component waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum Awaited {
     /// An informer opens its watch again. The object has only a kind.
     Watch,
@@ -187,7 +185,6 @@ impl Awaited {
 
 /// The mechanism that makes a component wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum WaitReason {
     /// A pause after a failure.
     BackOff,

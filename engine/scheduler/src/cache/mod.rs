@@ -98,12 +98,10 @@ impl Cache {
         }
     }
 
-    #[doc(hidden)]
     pub fn devices(&self) -> &Devices {
         &self.devices
     }
 
-    #[doc(hidden)]
     pub fn devices_mut(&mut self) -> &mut Devices {
         Arc::make_mut(&mut self.devices)
     }

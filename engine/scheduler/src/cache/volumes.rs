@@ -94,7 +94,6 @@ pub struct ClassInfo {
     /// Node selectors of `allowedTopologies`, one of which must match. `None`: all nodes.
     pub topologies: Option<Arc<[Selector]>>,
     /// The CSI driver of its volumes.
-    #[doc(hidden)]
     pub driver: Name,
 }
 
@@ -305,7 +304,6 @@ impl Volumes {
     }
 
     /// Sets the attach limits of a node.
-    #[doc(hidden)]
     pub fn set_limits(&mut self, node: &Name, limits: &[(Name, u32)]) {
         if limits.is_empty() {
             self.limits.remove(node);

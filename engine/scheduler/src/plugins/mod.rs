@@ -77,7 +77,6 @@ pub enum Filter<'a> {
     InterPodAffinity(InterPodAffinity<'a>),
     DynamicResources(DynamicResources),
     Own(OwnFilter),
-    #[doc(hidden)]
     NodeVolumeLimits(NodeVolumeLimits<'a>),
 }
 
@@ -93,7 +92,6 @@ pub enum Score<'a> {
     NodeResourcesBalancedAllocation(BalancedAllocation<'a>),
     ImageLocality(ImageLocality<'a>),
     Own(OwnScore),
-    #[doc(hidden)]
     Alternatives(DynamicResources),
 }
 

@@ -88,21 +88,6 @@ impl World {
     pub fn forget_assumptions(&mut self) {
         self.assumptions = Assumptions::default();
     }
-
-    #[deprecated(note = "use `report_assumption`")]
-    pub fn report_shortcut(&mut self, report: AssumptionReport) {
-        self.report_assumption(report);
-    }
-
-    #[deprecated(note = "use `take_assumptions`")]
-    pub fn take_shortcuts(&mut self) -> Vec<AssumptionReport> {
-        self.take_assumptions()
-    }
-
-    #[deprecated(note = "use `forget_assumptions`")]
-    pub fn forget_shortcuts(&mut self) {
-        self.forget_assumptions();
-    }
 }
 
 /// Checks whether the run relies on an assumption, and reports it.

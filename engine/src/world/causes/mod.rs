@@ -111,7 +111,6 @@ impl Causes {
 
 impl World {
     /// Makes `cause` the cause of whatever `act` does to the cluster.
-    #[doc(hidden)]
     pub fn because<T>(&mut self, cause: RecordId, act: impl FnOnce(&mut World) -> T) -> T {
         let before = self.replace_cause(cause);
         let result = act(self);
@@ -121,13 +120,11 @@ impl World {
 
     /// Like `because`, for a caller that cannot lend the world to a closure. The caller must restore the returned
     /// cause.
-    #[doc(hidden)]
     pub fn replace_cause(&mut self, cause: RecordId) -> RecordId {
         std::mem::replace(&mut self.cause, cause)
     }
 
     /// Records an input of the script that is neither a command nor a fault.
-    #[doc(hidden)]
     pub fn note_input(&mut self, text: &str) -> RecordId {
         self.trace.record(self.now, self.cause, Note::new(Agent::Script, What::Input { text: text.into() }))
     }

@@ -38,7 +38,6 @@ impl World {
     }
 
     /// A user is about to read the stored objects of a kind.
-    #[doc(hidden)]
     pub fn before_reading(&mut self, kind: Kind) {
         if kind == Kind::Event {
             self.rest.are_events_read = true;

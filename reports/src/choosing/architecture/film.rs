@@ -99,7 +99,6 @@ impl Film {
     }
 
     /// Its labels as the table `[theme.words]`.
-    #[doc(hidden)]
     pub fn words_toml(&self) -> String {
         self.theme.words().toml(&self.phrases)
     }

@@ -10,8 +10,6 @@ const SHORTEST_LINK: i32 = 56;
 /// An author's width or height that has no room for the components, whose boxes do not shrink.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the chart `architecture` needs a `{key}` of at least {least} pixels")]
-#[non_exhaustive]
-#[doc(hidden)]
 pub struct TooSmall {
     key: &'static str,
     least: u32,
@@ -62,7 +60,6 @@ impl Format {
 ///
 /// # Errors
 /// If one of them is too small.
-#[doc(hidden)]
 pub fn check_room(size: Size, theme: &Theme, has_title: bool) -> Result<(), TooSmall> {
     let (format, pixel) = Format::of_file(size, theme, has_title);
     let refuse =

@@ -35,7 +35,6 @@ mod svg;
 mod words;
 
 pub use film::Film;
-#[doc(hidden)]
 pub use format::{TooSmall, check_room};
 pub use journal::Journal;
 pub use narrator::Narrator;

@@ -75,7 +75,6 @@ impl Narrator {
     }
 
     /// The faults whose kinds and targets it need not read from their labels. Add a fault before its record.
-    #[doc(hidden)]
     pub fn known_faults(&mut self) -> &mut KnownFaults {
         &mut self.processes.faults
     }

@@ -37,7 +37,6 @@ pub struct Selection<'a> {
 
 /// Why there is nothing to show.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum NoStory {
     #[error("nothing but leases and heartbeats moved in this run, so there is no step to show")]
     Idle,

@@ -5,8 +5,6 @@ use super::{ChartData, Period, within};
 
 /// A workload of the user whose pods have changed in a period.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
-#[doc(hidden)]
 pub struct ChangedWorkload {
     /// `deployment/web`.
     pub object: String,
@@ -18,7 +16,6 @@ pub struct ChangedWorkload {
 
 impl ChartData {
     /// The first `most` workloads whose pods have changed in a period. [ns]
-    #[doc(hidden)]
     pub fn list_changed_workloads(&self, period: Period, most: usize) -> Vec<ChangedWorkload> {
         let own = self.facts.own_workloads().map(|(_, workload)| workload);
         let changed = own.filter(|workload| workload.changes(period).next().is_some());
@@ -26,19 +23,16 @@ impl ChartData {
     }
 
     /// Whether a pod of the user exists at an instant. [ns]
-    #[doc(hidden)]
     pub fn has_pods_at(&self, at: u64) -> bool {
         self.facts.own_workloads().flat_map(|(_, workload)| &workload.pods).any(|pod| within(at, pod.life()))
     }
 
     /// Whether a command has begun in a period. [ns]
-    #[doc(hidden)]
     pub fn has_commands(&self, period: Period) -> bool {
         !self.facts.commands_in(period).is_empty()
     }
 
     /// Whether a period has a change, for which a section gets a timeline. [ns]
-    #[doc(hidden)]
     pub fn has_change(&self, (from, to): Period) -> bool {
         self.section(from, to).is_some()
     }

@@ -11,7 +11,6 @@
 
 mod contents;
 mod facts;
-#[doc(hidden)]
 pub mod figure;
 mod frame;
 mod rows;
@@ -21,7 +20,6 @@ mod words;
 
 use std::sync::Arc;
 
-#[doc(hidden)]
 pub use self::contents::ChangedWorkload;
 use self::facts::Facts;
 pub use self::facts::Observer;
@@ -52,7 +50,6 @@ pub use self::ChartData as Lessons;
 
 /// How a chart is drawn.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Look {
     pub size: Size,
     /// Instead of the heading, mark or comment; an empty one leaves the heading out.
@@ -62,11 +59,9 @@ pub struct Look {
     /// Whether the last line says how to reproduce the run: seed, profile and version.
     pub source: bool,
     /// Whether the axis counts from the start of the script, as a clock beside it does, and not from the first mark.
-    #[doc(hidden)]
     pub has_script_time: bool,
     /// Whether this is the chart that a run writes beside its transcript. Only that chart gets a generated subtitle and
     /// bracket by default, and says where its zero is in the transcript.
-    #[doc(hidden)]
     pub is_beside_transcript: bool,
     /// The title to use if `title` is not set. Unlike `title`, it does not remove the subtitle.
     heading: Option<String>,
@@ -78,7 +73,6 @@ impl Look {
     }
 
     /// A cluster that was created within a section has no mark with the section's heading.
-    #[doc(hidden)]
     pub fn of_section(size: Size, heading: &str) -> Look {
         let heading = Some(words::plain(heading)).filter(|heading| !heading.is_empty());
         Look { heading, ..Look::of(size) }
@@ -92,19 +86,16 @@ impl ChartData {
     }
 
     /// The same with the numbers of the run's account, and not only those that its records have.
-    #[doc(hidden)]
     pub fn with_account(observer: Observer<'_>, account: Account, panels: Vec<Panel>) -> ChartData {
         ChartData { facts: observer.finish(Some(account), panels) }
     }
 
     /// The same with the versions of objects, from which their rows get states and fields.
-    #[doc(hidden)]
     pub fn with_history(mut self, history: Option<Arc<History>>) -> ChartData {
         self.facts.history = history;
         self
     }
 
-    #[doc(hidden)]
     pub fn account(&self) -> &Account {
         &self.facts.account
     }
@@ -115,7 +106,6 @@ impl ChartData {
     }
 
     /// The author's title of the whole run.
-    #[doc(hidden)]
     pub fn find_title(&self) -> String {
         self.frame(None, None).find_title(&self.facts, "")
     }
@@ -126,13 +116,11 @@ impl ChartData {
     }
 
     /// What happened in the run, with the times of its transcript.
-    #[doc(hidden)]
     pub fn summarize(&self) -> Vec<String> {
         ending::write_lines(&self.facts)
     }
 
     /// The arguments of the `why` command that explains the worst line of that summary.
-    #[doc(hidden)]
     pub fn suggest_question(&self) -> Option<Vec<String>> {
         ending::suggest_question(&self.facts)
     }
@@ -151,19 +139,11 @@ impl ChartData {
         waits::diagnose_requests(&self.facts, object)
     }
 
-    #[doc(hidden)]
     pub fn find_history(&self) -> Option<&History> {
         self.facts.history.as_deref()
     }
 
-    /// The instant at which the chart of the whole run begins: after its set-up. [ns]
-    #[deprecated(note = "the simulator does not use it")]
-    pub fn start(&self) -> u64 {
-        self.frame(None, None).shown.0
-    }
-
     /// The time that a chart shows. It chooses the ends that are not given. [ns]
-    #[doc(hidden)]
     pub fn choose_period(&self, from: Option<u64>, to: Option<u64>) -> Period {
         self.frame(from, to).shown
     }

@@ -84,7 +84,6 @@ pub fn image(picture: &Picture) -> String {
 }
 
 /// A path as part of an address, in a page, a site or slides.
-#[doc(hidden)]
 pub fn address(path: &str) -> String {
     const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'/');
     utf8_percent_encode(path, ESCAPED).to_string()

@@ -39,7 +39,6 @@ use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
 use protocol::trace::{Record, What};
 
-#[doc(hidden)]
 pub use self::account::AccountBuilder;
 use self::apiserver::ApiServers;
 use self::clients::Clients;
@@ -52,7 +51,6 @@ pub(crate) use self::kubelets::PRESSURES;
 use self::pods::Pods;
 use self::scheduler::Schedulers;
 use self::traffic::Users;
-#[doc(hidden)]
 pub use self::traffic::count_losses;
 use crate::layout::timeline::{Band, Lane, LaneGroup, Mark, PodBar, PodGroups, SpanKind, Timeline, version};
 use crate::reading::account::KnownFaults;
@@ -108,7 +106,6 @@ impl<'a> Builder<'a> {
     }
 
     /// Takes the kinds and targets of faults from the run's account, and not from their labels.
-    #[doc(hidden)]
     pub fn with_faults(mut self, known: KnownFaults) -> Self {
         self.faults.known = known;
         self
@@ -267,7 +264,6 @@ pub fn marks_and_faults(records: &[Record], setup: &Setup, zero: Instant, end: I
 }
 
 /// Like [`marks_and_faults`], but takes the kinds and targets of faults from the run's account.
-#[doc(hidden)]
 pub fn marks_and_known_faults(
     records: &[Record],
     setup: &Setup,

@@ -13,7 +13,6 @@ use crate::painting::size::Size;
 use crate::painting::theme::Theme;
 
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct BrokenReference {
     /// The broken one is the first.
     edges: Vec<Edge>,

@@ -22,7 +22,6 @@ const MAX_NOTES: usize = 3;
 
 /// Draws a chain on a slide. If it is too long or too wide for that, links in its middle or its last branches are left
 /// out, and a footnote counts them.
-#[doc(hidden)]
 pub fn draw_chain(chain: &Link, theme: &Theme) -> Scene {
     let objects = collect_objects(chain);
     let names = objects.iter().filter(|object| !object.kind.is_empty()).map(|object| object.name.clone());

@@ -157,7 +157,6 @@ pub struct Known {
     /// The steps of the kinds cascade and waterfall.
     pub story: Option<Story>,
     /// If the account has a number of lost requests, that number is drawn instead of the number in `losses`.
-    #[doc(hidden)]
     pub account: Account,
 }
 
@@ -174,7 +173,6 @@ impl<'a> Facts<'a> {
     }
 
     /// See [`Builder::with_faults`].
-    #[doc(hidden)]
     pub fn with_faults(self, known: KnownFaults) -> Self {
         Facts { timeline: self.timeline.with_faults(known), ..self }
     }

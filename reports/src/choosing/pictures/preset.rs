@@ -11,7 +11,6 @@ impl Known {
     ///
     /// # Errors
     /// As [`Known::scene`].
-    #[doc(hidden)]
     pub fn extras(&self, options: &Options, is_scoped: bool) -> Result<Extras, String> {
         let (start, end) = self.check_period(options)?;
         let shown = (start, options.to.unwrap_or(end));

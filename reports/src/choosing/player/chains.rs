@@ -18,8 +18,6 @@ const MIN_WIDTH: f64 = 6.0;
 
 /// The selectable parts of a chart, each with the answer of `why`.
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
-#[doc(hidden)]
 pub struct Chains {
     /// Row by row, from left to right.
     chains: Vec<Chain>,

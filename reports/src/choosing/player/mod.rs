@@ -25,7 +25,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use self::assets::Of;
-#[doc(hidden)]
 pub use self::chains::Chains;
 use self::history::{History, Micros};
 pub use self::story::{Entry, EntryKind};
@@ -58,7 +57,6 @@ pub struct Chart {
     pub dark: String,
     /// Instants and their positions, in between which the time axis is linear: (µs, px).
     pub axis: Vec<(Micros, f64)>,
-    #[doc(hidden)]
     pub chains: Chains,
 }
 

@@ -3,8 +3,6 @@
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-#[doc(hidden)]
 pub struct NoStory {
     pub message: String,
     pub hint: Option<String>,

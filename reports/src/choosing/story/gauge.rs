@@ -16,7 +16,6 @@ use crate::reading::account::Traffic;
 type Period = (u64, u64);
 
 #[derive(Clone, Debug, PartialEq)]
-#[doc(hidden)]
 pub struct Gauge {
     measured: Measured,
     /// The trouble and its size, as a sentence without a full stop.
@@ -106,7 +105,6 @@ impl Gauge {
     }
 
     /// The lost requests or the nanoseconds within a window; `None` if the run does not have the subject.
-    #[doc(hidden)]
     pub fn measure(&self, log: &Log<'_>, (from, to): Period) -> Option<u64> {
         if let Measured::Requests(stream) = &self.measured {
             let stream = find_stream(log, stream)?;
@@ -128,12 +126,10 @@ impl Gauge {
     }
 
     /// `2,960`, or `31s`.
-    #[doc(hidden)]
     pub fn write_size(&self, size: u64) -> String {
         if self.counts_requests() { with_commas(size) } else { short(size) }
     }
 
-    #[doc(hidden)]
     pub fn counts_requests(&self) -> bool {
         matches!(self.measured, Measured::Requests(_))
     }

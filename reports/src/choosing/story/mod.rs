@@ -47,14 +47,11 @@ pub(crate) mod waterfall;
 mod words;
 
 pub use differences::{Differences, Row};
-#[doc(hidden)]
 pub use error::NoStory;
-#[doc(hidden)]
 pub use gauge::Gauge;
 pub use log::Log;
 pub use mermaid::mermaid;
 pub use scope::Scope;
-#[doc(hidden)]
 pub use selection::{Selection, explain_last};
 pub(crate) use spots::{Spot, list_spots};
 pub use states::State;
@@ -72,15 +69,12 @@ use self::components::Component;
 use self::incidents::Incident;
 use self::steps::{Span, WAIT};
 use crate::choosing::drawing::{Trouble, TroubleState};
-#[doc(hidden)]
 pub use crate::choosing::outcomes::headlines;
 use crate::layout::timeline::SpanKind;
 use crate::reading::history::wanted::{WantedState, has_rollouts};
 
 /// Most steps of a story that is not asked for in full, unless it has more containers than fit.
 pub const MAX_STEPS: usize = 15;
-#[deprecated(note = "use `MAX_STEPS`")]
-pub const MOST_STEPS: usize = MAX_STEPS;
 
 /// When and why an object reached a state.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -99,35 +93,27 @@ pub struct Story {
     pub note: String,
     pub steps: Vec<Step>,
     /// The first line of a story that is not about the state of an object.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub headline: String,
     /// The end of an outage or of a burst of lost requests, if the trace has it. [ns]
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended: Option<i64>,
     /// The stories of earlier bursts of lost requests.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub earlier: Vec<Story>,
     /// The stories of second causes, such as the outage that has delayed a step.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub behind: Vec<Story>,
     /// Lines below the table that say what else the reader can ask about.
-    #[doc(hidden)]
     #[serde(skip)]
     pub choices: Vec<String>,
     /// What the object waits for, if it is not as it should be.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits: Option<diagnosis::Link>,
     /// The instant that `waits` is about. [ns]
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "is_start")]
     pub waits_at: i64,
     /// Set if the story is about a trouble that has a size.
-    #[doc(hidden)]
     #[serde(skip)]
     pub gauge: Option<Gauge>,
 }
@@ -240,7 +226,6 @@ impl Story {
     }
 
     /// The same with the hint as a value.
-    #[doc(hidden)]
     pub fn find(log: &Log<'_>, question: &Question<'_>) -> Result<Story, NoStory> {
         if let Some(story) = Story::find_beyond_objects(log, question)? {
             return Ok(story);
@@ -250,7 +235,6 @@ impl Story {
     }
 
     /// The answer about a component, a stream of requests, or a node without its kind; `None` for any other name.
-    #[doc(hidden)]
     pub fn find_beyond_objects(log: &Log<'_>, question: &Question<'_>) -> Result<Option<Story>, NoStory> {
         let (kind, name) = question.object.split_once(['/', ' ']).unwrap_or((question.object, ""));
         // A custom resource may be called Etcd or Traffic.

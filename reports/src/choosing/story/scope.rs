@@ -35,7 +35,6 @@ impl Scope {
     }
 
     /// The same with the hint as a value.
-    #[doc(hidden)]
     pub fn find(log: &Log<'_>, name: &str, namespace: Option<&str>) -> Result<Scope, NoStory> {
         let object = states::find(log, name, namespace)?;
         let owners = Owners::new(log);

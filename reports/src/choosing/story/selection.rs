@@ -13,7 +13,6 @@ use crate::reading::history::wanted::WantedState;
 
 /// Objects of one kind.
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct Selection {
     pub kind: String,
     pub name: Option<String>,
@@ -26,7 +25,6 @@ pub struct Selection {
 ///
 /// # Errors
 /// If nothing is selected, or one of the objects did not reach the state.
-#[doc(hidden)]
 pub fn explain_last(log: &Log<'_>, selections: &[Selection], question: &Question<'_>) -> Result<Story, NoStory> {
     let asked = question.state.map(Asked::read).transpose()?;
     let is_about_deletion = asked.as_ref().is_some_and(|asked| asked.wanted == WantedState::Deleted);

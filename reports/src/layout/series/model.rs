@@ -50,7 +50,6 @@ pub struct Panel {
     /// Rows of shaded amounts to show instead of lines.
     pub heat: Vec<HeatRow>,
     /// The `statistic` of a line of steps that is drawn as an area, below what it lacks of the wanted line.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub filled: Option<String>,
 }

@@ -27,7 +27,6 @@ pub(crate) use self::glyphs::{Glyphs, XLINK};
 pub use self::pdf::{Layer, has_subject, pdf, pdf_pages};
 pub use self::png::png;
 pub(crate) use self::regions::{Region, RowSubject};
-#[doc(hidden)]
 pub use self::stored::StoredScene;
 pub(crate) use self::svg::mark_names;
 pub use self::svg::{description, svg};
@@ -318,7 +317,6 @@ impl Scene {
     }
 
     /// Its labels as the table `[theme.words]`, with the translations that they have so far.
-    #[doc(hidden)]
     pub fn words_toml(&self, theme: &Theme) -> String {
         theme.words().toml(&self.phrases)
     }

@@ -9,7 +9,6 @@ use crate::painting::font::{Fonts, Weight};
 use crate::painting::theme::Color;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct StoredScene {
     width: f64,
     height: f64,

@@ -18,7 +18,6 @@ pub use missing_glyphs::{MissingGlyphs, is_emoji};
 use names::Names;
 pub(crate) use names::find_words;
 pub use shorten::one_line;
-#[doc(hidden)]
 pub use typeface::{NotAFont, Typeface};
 
 /// Font families of the SVG; all of them have the same widths.

@@ -18,16 +18,13 @@ pub struct Typeface {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}\n{}", self.message(), self.hint())]
-#[non_exhaustive]
 pub struct NotAFont;
 
 impl NotAFont {
-    #[doc(hidden)]
     pub fn message(&self) -> String {
         "it is not a TrueType or OpenType font".to_owned()
     }
 
-    #[doc(hidden)]
     pub fn hint(&self) -> &'static str {
         "use a .ttf or .otf file; web fonts (.woff, .woff2) must be converted"
     }

@@ -4,8 +4,6 @@ use super::Theme;
 
 /// The default changes nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-#[doc(hidden)]
 pub struct Framing {
     pub is_transparent: bool,
     /// In place of the width of the figure's size. [pixels of a browser, 96 to an inch]
@@ -18,7 +16,6 @@ pub struct Framing {
 }
 
 impl Theme {
-    #[doc(hidden)]
     pub fn with_framing(self, framing: Framing) -> Theme {
         Theme { framing, ..self }
     }

@@ -15,14 +15,11 @@ mod words;
 use std::sync::Arc;
 
 pub(crate) use self::fills::{Fill, Hatch};
-#[doc(hidden)]
 pub use self::framing::Framing;
 pub(crate) use self::numbers::words_with_units;
 pub(crate) use self::style::parse_color;
-#[doc(hidden)]
 pub use self::style::{NotAColor, Palette, Style};
 pub(crate) use self::words::Translator;
-#[doc(hidden)]
 pub use self::words::{Words, WordsError};
 use crate::painting::font::Fonts;
 use crate::painting::meanings::{Hue, PodState, SpanKind, TickKind, Tone};

@@ -10,7 +10,6 @@ use crate::painting::font::Typeface;
 const OF_BACKGROUND: [&str; 9] = ["stress", "background", "text", "title", "muted", "line", "grid", "mark", "note"];
 
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Style {
     pub colors: Palette,
     /// What differs in the dark theme.
@@ -31,12 +30,10 @@ pub struct Palette {
 pub struct NotAColor(String);
 
 impl NotAColor {
-    #[doc(hidden)]
     pub fn message(&self) -> String {
         format!("{:?} is not a colour", self.0)
     }
 
-    #[doc(hidden)]
     pub fn hint(&self) -> &'static str {
         "write it in quotes, as \"#0072B2\" or \"#07B\""
     }
@@ -74,7 +71,6 @@ pub(crate) fn parse_color(text: &str) -> Result<Color, NotAColor> {
 }
 
 impl Theme {
-    #[doc(hidden)]
     pub fn with_style(self, style: Style) -> Theme {
         let palette = style.colors.clone();
         let is_dark = palette.is_dark().unwrap_or(self.dark);
@@ -83,7 +79,6 @@ impl Theme {
     }
 
     /// The same sizes, fonts and style on a dark background.
-    #[doc(hidden)]
     pub fn darkened(&self) -> Theme {
         let Style { colors, dark_colors, .. } = &*self.style;
         let mut palette = colors.clone();

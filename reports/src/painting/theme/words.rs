@@ -29,7 +29,6 @@ pub struct Words {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum WordsError {
     TwoGaps(String),
     NoValue(String),
@@ -37,7 +36,6 @@ pub enum WordsError {
 }
 
 impl WordsError {
-    #[doc(hidden)]
     pub fn message(&self) -> String {
         match self {
             WordsError::TwoGaps(label) => format!("{label:?} has two `{{}}` in one word"),
@@ -48,7 +46,6 @@ impl WordsError {
         }
     }
 
-    #[doc(hidden)]
     pub fn hint(&self) -> Option<&'static str> {
         match self {
             WordsError::TwoGaps(_) => Some("each stands for one word or number"),

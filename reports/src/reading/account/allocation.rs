@@ -8,12 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::Nanos;
 
 /// A share of 100 %, and a whole unit of a price.
-#[doc(hidden)]
 pub const WHOLE: u64 = 1_000_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct Allocation {
     /// CPU, memory, and then the other resources and the classes of devices that the nodes have had.
     pub resources: Vec<ResourceShare>,
@@ -35,7 +33,6 @@ pub struct Allocation {
 /// Shares of what the nodes have offered during the run. [millionths]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct ResourceShare {
     /// `cpu`, `nvidia.com/gpu`, or the name of a DeviceClass.
     pub name: String,
@@ -49,7 +46,6 @@ pub struct ResourceShare {
 
 /// The means of equal periods from the start of the run. The last period may be shorter.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Curve {
     pub period: Nanos,
     pub means: Vec<u64>,
@@ -58,7 +54,6 @@ pub struct Curve {
 /// The Jobs that were created during the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[doc(hidden)]
 pub struct Jobs {
     pub created: u64,
     /// Those that never had a node for all their pods.
@@ -80,7 +75,6 @@ pub struct Jobs {
 
 /// What all pods of a Job request together, in classes that double.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct JobSize {
     /// Its first extended resource or class of devices. `None` counts CPUs.
     pub resource: Option<String>,
@@ -91,7 +85,6 @@ pub struct JobSize {
 /// The times from the arrival of Jobs until all their pods had a node. A Job that still waits counts with its time so
 /// far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct Waits {
     /// The number of Jobs by their wait, which is rounded down to three digits so that the map stays small. [ms]
     #[serde(with = "super::pairs")]
@@ -106,7 +99,6 @@ pub struct Waits {
 
 /// One number of a run, under the names that tables and files give it.
 #[derive(Clone, Debug, PartialEq)]
-#[doc(hidden)]
 pub struct Metric {
     pub key: String,
     pub title: String,
@@ -115,7 +107,6 @@ pub struct Metric {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum MetricUnit {
     Number,
     Percent,
@@ -213,7 +204,6 @@ impl ResourceShare {
     }
 }
 
-#[doc(hidden)]
 pub fn to_percent(share: u64) -> f64 {
     share as f64 * 100.0 / WHOLE as f64
 }

@@ -66,7 +66,6 @@ pub struct Fault {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub workloads: Vec<Subject>,
     /// Whether watches end with `410 Expired`, after which their clients list again.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expires_watches: bool,
 }
@@ -158,7 +157,6 @@ impl Target {
     pub(crate) const WEBHOOK_DOMAIN: &str = ".wavetank.dev";
 
     /// `None` for a process of a node that the cluster does not have.
-    #[doc(hidden)]
     pub fn of(process: Process, setup: &Setup) -> Option<Target> {
         let name = |node: u32| setup.nodes.get(node as usize).map(|node| node.name.to_string());
         Some(match process {

@@ -15,7 +15,6 @@ pub struct Details {
     pub title: String,
     /// Whether the author has written that title.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[doc(hidden)]
     pub has_own_title: bool,
     pub pods: Vec<Pod>,
     /// By node: its rules show the endpoints as they were at this instant. `None`: no longer known.

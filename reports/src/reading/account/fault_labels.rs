@@ -37,7 +37,6 @@ const PHRASES: [(&str, FaultKind); 22] = [
 
 impl Account {
     /// Adds what an account of an earlier version lacks: the names of its faults, and the sides of its partitions.
-    #[doc(hidden)]
     pub fn complete_faults(&mut self, setup: &Setup) {
         for fault in self.faults.iter_mut().filter(|fault| fault.names.is_empty()) {
             let labelled = read(&fault.label, setup);

@@ -157,7 +157,6 @@ impl Display for BrokenLink {
 
 impl Gap {
     /// How long requests keep arriving at a pod that stops. `None` for a gap at the start of a pod.
-    #[doc(hidden)]
     pub fn lag(&self) -> Option<Nanos> {
         match self {
             Gap::AtStop { lag, .. } | Gap::AfterDraining { lag, .. } | Gap::DespiteHook { lag, .. } => Some(*lag),
@@ -169,7 +168,6 @@ impl Gap {
     }
 
     /// What the pod does, without the lag.
-    #[doc(hidden)]
     pub fn describe_pod(&self) -> String {
         match self {
             Gap::AtStart { container, start, source } => {

@@ -85,7 +85,6 @@ impl Reason {
     }
 
     /// What the scheduler has against the nodes; empty for a reason that is not the scheduler's.
-    #[doc(hidden)]
     pub fn node_refusals(&self) -> BTreeSet<NodeRefusal> {
         match self {
             Reason::Unschedulable { message } | Reason::NoRoom { message, .. } => NodeRefusal::all_in(message),
@@ -94,7 +93,6 @@ impl Reason {
     }
 
     /// What is wrong with a claim, if the scheduler has refused the pod for that before it looked at any node.
-    #[doc(hidden)]
     pub fn describe_unusable_claim(&self) -> Option<String> {
         let Reason::Unschedulable { message } = self else { return None };
         let (_, clause) = NodeRefusal::clauses(message).next()?;
@@ -110,7 +108,6 @@ impl Reason {
     }
 
     /// Whether a pod had to go because its node became unreachable, was tainted, or was shut down.
-    #[doc(hidden)]
     pub fn is_caused_by_node(&self) -> bool {
         match self {
             Reason::Evicted { .. } | Reason::NodeLost { .. } => true,
@@ -120,7 +117,6 @@ impl Reason {
     }
 
     /// Reads `exceeded quota: team, requested: pods=1, used: pods=4, limited: pods=4`.
-    #[doc(hidden)]
     pub fn quota_excess(&self) -> Vec<QuotaExcess> {
         let Reason::Quota { message, .. } = self else { return Vec::new() };
         let amounts = |label: &'static str| {

@@ -3,10 +3,8 @@
 //! Snapshots, verdicts, titles and comparisons all read it, so they state the same numbers. What was not observed is
 //! `None`, never zero.
 
-#[doc(hidden)]
 pub mod allocation;
 mod cluster;
-#[doc(hidden)]
 pub mod details;
 mod fault_labels;
 mod known_faults;
@@ -32,21 +30,17 @@ use serde::{Deserialize, Serialize};
 
 pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, FaultKind, Node, NodeState, Target};
 pub(crate) use self::fault_labels::{is_label_of_power_loss, zone_of};
-#[doc(hidden)]
 pub use self::known_faults::KnownFaults;
 pub use self::lost_requests::{BrokenLink, Gap, StartSource};
-#[doc(hidden)]
 pub use self::messages::QuotaExcess;
 pub(crate) use self::messages::RequestStage;
 pub use self::reason::Reason;
 pub use self::refusal::{Refusal, Status, StatusCause, StatusDetails};
-#[doc(hidden)]
 pub use self::repeated_command::{CommandOutput, RepeatedCommand};
 pub use self::steps::Steps;
 pub use self::subject::Subject;
 pub use self::totals::Totals;
 pub use self::traffic::{Batches, Count, LossCause, LossError, LossReason, Service, Traffic, Unanswered};
-#[doc(hidden)]
 pub use self::wait_cause::NodeRefusal;
 pub use self::wait_cause::{Probe, WaitCause};
 pub use self::workload::{Pods, Removal, Restart, Rollout, RolloutState, Wait, Workload};
@@ -71,27 +65,21 @@ pub struct Account {
     pub leaders: BTreeMap<String, Steps<Option<String>>>,
     pub faults: Vec<Fault>,
     pub failed_commands: Vec<FailedCommand>,
-    #[doc(hidden)]
     #[serde(default)]
     pub details: details::Details,
     /// Empty in older runs, and in an account that was derived from a trace.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "allocation::Allocation::is_empty")]
     pub allocation: allocation::Allocation,
     /// Whether etcd's alarm `NOSPACE` is on. Empty if it never was.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Steps::is_empty")]
     pub etcd_is_full: Steps<bool>,
     /// The type of the records that each of the lookups in `details` asks for. Older runs have none.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lookup_types: Vec<String>,
     /// Filled only in the account of a figure or of a stored run.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repeated_commands: Vec<RepeatedCommand>,
     /// Filled only in the account of a figure, a diagnosis or a stored run.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Evidence::is_empty")]
     pub evidence: Evidence,
 }

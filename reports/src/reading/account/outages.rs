@@ -7,7 +7,6 @@ use crate::duration::{MILLISECOND, SECOND, decimal};
 
 impl Account {
     /// The faults that are active at an instant, and what is wrong with etcd then.
-    #[doc(hidden)]
     pub fn list_outages(&self, at: Nanos) -> Vec<Outage> {
         let mut outages = Vec::new();
         for fault in &self.faults {

@@ -165,7 +165,6 @@ impl Reason {
     }
 
     /// The first names, and the number of the others.
-    #[doc(hidden)]
     pub fn names<T: ToString>(all: impl IntoIterator<Item = T>) -> String {
         let mut all = all.into_iter();
         let named = all.by_ref().take(MAX_NAMED).map(|one| one.to_string()).collect::<Vec<_>>().join(", ");
@@ -176,14 +175,12 @@ impl Reason {
     }
 
     /// A node without its domain, as a question takes it. An address stays whole.
-    #[doc(hidden)]
     pub fn host(node: &str) -> &str {
         let has_domain = |(_, rest): &(&str, &str)| rest.starts_with(char::is_alphabetic);
         node.split_once('.').filter(has_domain).map_or(node, |(host, _)| host)
     }
 
     /// Whether a label of nodes names their zone: Kubernetes' own, the one before it, or that of a storage driver.
-    #[doc(hidden)]
     pub fn is_zone_label(label: &str) -> bool {
         label.ends_with("/zone")
     }

@@ -7,7 +7,6 @@ use super::Nanos;
 /// A command line that has run more than once. It has no value of a Secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-#[doc(hidden)]
 pub struct RepeatedCommand {
     pub line: String,
     /// When each run ended.
@@ -20,7 +19,6 @@ pub struct RepeatedCommand {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-#[doc(hidden)]
 pub struct CommandOutput {
     /// The start of the standard output, or of the error of a command that has failed, on one line.
     pub text: String,

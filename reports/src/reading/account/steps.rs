@@ -18,7 +18,6 @@ impl<T> Default for Steps<T> {
 
 impl<T> Steps<T> {
     /// Of several values at one instant the last stays. So does the very first: it is the state before the script.
-    #[doc(hidden)]
     pub fn set(&mut self, at: Nanos, value: T)
     where
         T: PartialEq,
@@ -33,14 +32,12 @@ impl<T> Steps<T> {
     }
 
     /// Like `set`, but keeps an earlier value of the same instant.
-    #[doc(hidden)]
     pub fn append(&mut self, at: Nanos, value: T) {
         debug_assert!(self.0.last().is_none_or(|last| last.0 <= at), "time does not go back");
         self.0.push((at, value));
     }
 
     /// Makes the last value the only one.
-    #[doc(hidden)]
     pub fn keep_last(&mut self) {
         self.0.drain(..self.0.len().saturating_sub(1));
     }

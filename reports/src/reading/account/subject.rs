@@ -18,25 +18,20 @@ pub struct Subject {
 
 impl Subject {
     /// The kind of the static pods of one name on all nodes.
-    #[doc(hidden)]
     pub const STATIC_POD: &str = "StaticPod";
     /// The kind of [`Subject::control_plane`].
-    #[doc(hidden)]
     pub const CONTROL_PLANE: &str = "ControlPlane";
 
-    #[doc(hidden)]
     pub fn new(kind: &str, key: &Key) -> Self {
         Subject { kind: kind.to_owned(), namespace: key.namespace.to_string(), name: key.name.to_string() }
     }
 
     /// The nodes of the control plane together.
-    #[doc(hidden)]
     pub fn control_plane() -> Self {
         Subject::new(Self::CONTROL_PLANE, &Key::new("", ""))
     }
 
     /// The direct owner of a pod, or the pod itself.
-    #[doc(hidden)]
     pub fn owning(pod: &Pod) -> Self {
         let named = |kind: &str, name: &str| Subject::new(kind, &Key::new(&pod.meta.namespace, name));
         match pod.meta.controller() {
@@ -49,12 +44,10 @@ impl Subject {
         }
     }
 
-    #[doc(hidden)]
     pub fn key(&self) -> Key {
         Key::new(&self.namespace, &self.name)
     }
 
-    #[doc(hidden)]
     pub fn to_name(&self) -> ObjectName {
         ObjectName { kind: self.kind.clone(), namespace: self.namespace.clone(), name: self.name.clone() }
     }

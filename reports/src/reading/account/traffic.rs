@@ -110,7 +110,6 @@ pub enum LossCause {
 
 impl Traffic {
     /// Losses that are at least so far apart belong to different periods.
-    #[doc(hidden)]
     pub const CALM: Nanos = 2_000_000_000;
 
     pub fn served_in(&self, period: Range<Nanos>) -> Option<Count> {
@@ -214,7 +213,6 @@ impl Sum for Count {
 }
 
 impl LossReason {
-    #[doc(hidden)]
     pub fn new(loss: Loss, cause: Option<LossCause>) -> Self {
         let error = match loss {
             _ if matches!(cause, Some(LossCause::ServerError(_))) => LossError::Status,

@@ -111,7 +111,6 @@ fn has_no_steps(steps: &Steps<i64>) -> bool {
 }
 
 impl Pods {
-    #[doc(hidden)]
     pub fn new(desired: Option<i64>, available: i64) -> Self {
         Pods { desired, available }
     }

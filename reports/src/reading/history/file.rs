@@ -14,7 +14,6 @@ const VERSION: u64 = 1;
 
 /// The first line.
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Header {
     wavetank_objects: u64,
     /// Tells the file of this run from that of another.
@@ -36,7 +35,6 @@ struct Line {
 }
 
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum HistoryError {
     #[error("line {0} is damaged: {1}")]
     Syntax(usize, serde_json::Error),

@@ -13,12 +13,10 @@
 pub(crate) mod devices;
 pub(crate) mod field;
 mod file;
-#[doc(hidden)]
 pub mod pods;
 mod secrets;
 pub(crate) mod snapshot;
 pub(crate) mod state;
-#[doc(hidden)]
 pub mod wanted;
 
 use std::collections::BTreeMap;

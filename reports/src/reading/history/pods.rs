@@ -18,14 +18,12 @@ pub(crate) const RUNNING: note::PodState =
 
 /// The pods that exist.
 #[derive(Clone, Debug, Default)]
-#[doc(hidden)]
 pub struct Pods<T> {
     existing: BTreeMap<Key, Pod<T>>,
     created: usize,
 }
 
 #[derive(Clone, Debug)]
-#[doc(hidden)]
 pub struct Pod<T> {
     /// From 1, in the order in which the pods were first seen.
     pub number: usize,

@@ -10,7 +10,6 @@ use super::{Content, History};
 impl History {
     /// Each line of each value, and each value in base64. `None` if versions of Secrets are missing. A history that was
     /// read from a file has no values.
-    #[doc(hidden)]
     pub fn list_secret_values(&self) -> Option<BTreeSet<String>> {
         if self.ends.contains_key(Kind::Secret.name()) {
             return None;

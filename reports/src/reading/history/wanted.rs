@@ -10,7 +10,6 @@ use serde_json::Value;
 const PHASES: [&str; 8] = ["Pending", "Running", "Succeeded", "Failed", "Active", "Terminating", "Bound", "Released"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum WantedState {
     Created,
     Deleted,
@@ -22,7 +21,6 @@ pub enum WantedState {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub enum StateError {
     Empty,
     JsonPath,
@@ -63,12 +61,10 @@ impl WantedState {
     }
 }
 
-#[doc(hidden)]
 pub fn has_rollouts(kind: &str) -> bool {
     matches!(kind, "Deployment" | "StatefulSet" | "DaemonSet")
 }
 
-#[doc(hidden)]
 pub fn find_condition<'a>(object: &'a Value, name: &str) -> Option<&'a Value> {
     let conditions = object["status"]["conditions"].as_array()?;
     conditions.iter().find(|condition| condition["type"].as_str().is_some_and(|own| own.eq_ignore_ascii_case(name)))
@@ -80,14 +76,12 @@ fn meets_condition(object: &Value, name: &str, status: &str) -> bool {
 }
 
 /// Whether a condition was reported for an older generation of the object.
-#[doc(hidden)]
 pub fn is_behind(object: &Value, condition: &Value) -> bool {
     let observed = condition["observedGeneration"].as_i64().or(object["status"]["observedGeneration"].as_i64());
     observed.zip(object["metadata"]["generation"].as_i64()).is_some_and(|(observed, generation)| observed < generation)
 }
 
 /// What a workload lacks until its rollout has finished.
-#[doc(hidden)]
 pub fn find_unfinished(workload: &Value) -> Option<String> {
     let number = |part: &str, field: &str| workload[part][field].as_i64().unwrap_or(0);
     let held_back = workload["spec"]["updateStrategy"]["rollingUpdate"]["partition"].as_i64().unwrap_or(0);

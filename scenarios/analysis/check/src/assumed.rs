@@ -15,7 +15,6 @@ use crate::survey::Survey;
 
 /// In JSON, all lines are one list.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Assumed {
     pub of_change: Vec<String>,
     /// What was not simulated, because it would show nothing new.

@@ -27,7 +27,6 @@ const SMALL: usize = 500;
 const SEARCHES: (usize, usize) = (40, 6);
 
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Cause {
     pub name: FindingName,
     /// In words: `only one replica`.
@@ -48,7 +47,6 @@ pub struct Cause {
 
 /// The remedies for the workloads that one failure harms.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct TriedRemedies {
     pub question: String,
     /// That of the question in the survey.

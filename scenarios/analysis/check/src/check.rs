@@ -43,7 +43,6 @@ pub struct Options {
 }
 
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct Check {
     /// The worst verdict of any failure or trial. With a change, the worst verdict that the change causes.
     #[serde(skip)]

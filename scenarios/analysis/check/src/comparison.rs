@@ -21,7 +21,6 @@ use crate::side::{Found, Side};
 use crate::survey::{Survey, competes_for_room};
 
 #[derive(Clone, Default, Serialize)]
-#[non_exhaustive]
 pub struct Comparison {
     /// The objects that the change creates, changes or deletes.
     pub objects: BTreeSet<Subject>,
@@ -67,7 +66,6 @@ pub struct Comparison {
 
 /// A finding about an object that the API server has refused, or has stored without a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Objection {
     pub who: Subject,
     pub name: FindingName,
@@ -97,7 +95,6 @@ impl Objection {
 
 /// A workload whose result in some kinds of failures differs before and after the change.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Difference {
     pub who: Subject,
     /// Whether the change creates the workload.
@@ -117,7 +114,6 @@ pub struct Difference {
 
 /// The change replaces a greater harm to a workload with a smaller harm.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Trade {
     pub who: Subject,
     pub kinds: BTreeSet<Kind>,

@@ -34,7 +34,6 @@ const MAX_VALUE: usize = 60;
 const MAX_WORDS: usize = 8;
 
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Edit {
     pub object: Subject,
     /// ``sets `spec.replicas` of deployment/web from 3 to 1``

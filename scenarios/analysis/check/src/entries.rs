@@ -23,7 +23,6 @@ use crate::plan::Kind;
 use crate::survey::Survey;
 
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Entry {
     /// The same in every run: `single-replica/shop:deployment/web`.
     pub id: String,
@@ -72,7 +71,6 @@ pub struct Entry {
 /// Whether a finding can fail the check (the gate).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Status {
     /// The finding counts: the change has caused it, or the check has no change.
     #[default]

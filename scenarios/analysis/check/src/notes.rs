@@ -10,7 +10,6 @@ use crate::comparison::Comparison;
 use crate::places::{Place, Places};
 
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct NoteEntry {
     #[serde(flatten)]
     pub note: Note,

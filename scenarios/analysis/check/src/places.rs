@@ -22,7 +22,6 @@ use crate::chart_keys::find_usage;
 const MAX_SEARCHED: u64 = 1 << 20;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Place {
     /// From the working directory.
     pub file: String,
@@ -35,7 +34,6 @@ pub struct Place {
 
 /// One change of a remedy that was seen to work.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Fix {
     /// `deployment/web: 2 replicas instead of 1`
     pub description: String,

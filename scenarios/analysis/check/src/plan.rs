@@ -88,7 +88,6 @@ impl Scope {
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Plan {
     #[serde(skip)]
     pub failures: Vec<Failure>,

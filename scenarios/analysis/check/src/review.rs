@@ -16,7 +16,6 @@ use crate::survey::Survey;
 const OF_PROJECT: &str = "wavetank.toml:";
 
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct Review {
     /// That of the environment that fares worst; usually the only one.
     #[serde(flatten)]

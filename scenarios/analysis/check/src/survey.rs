@@ -23,7 +23,6 @@ use what_if::error::{AnswerError, QuestionError};
 use crate::plan::{Failure, Kind, Plan};
 
 #[derive(Clone, Default, Serialize)]
-#[non_exhaustive]
 pub struct Survey {
     /// The single failures, the most harmful first.
     pub failures: Vec<Tried>,
@@ -47,7 +46,6 @@ pub struct Survey {
 }
 
 #[derive(Clone, Serialize)]
-#[non_exhaustive]
 pub struct Tried {
     #[serde(flatten)]
     pub failure: Failure,
@@ -92,7 +90,6 @@ impl Task {
 }
 
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Unanswered {
     #[serde(skip)]
     pub kind: Kind,

@@ -2,10 +2,11 @@
 
 use script::{FailedCheck, Options, Place, Script, Unwatched, run};
 use simulation::session::{Nanos, Session};
-use wavetank_engine::apiserver::request::Verb;
+use trace_file::jsonl;
+use trace_file::packed::Wanted;
 use wavetank_engine::objects::Kind;
-use wavetank_engine::trace::packed::Wanted;
-use wavetank_engine::trace::{What, jsonl};
+use wavetank_engine::protocol::request::Verb;
+use wavetank_engine::trace::What;
 
 /// Writes after the first ones are not looked at.
 const MAX_WRITES: usize = 10_000;

@@ -10,7 +10,6 @@
 //! * [`controller`] – the search for faults that a real controller does not survive.
 
 mod attempt;
-#[doc(hidden)]
 pub mod controller;
 #[cfg(test)]
 mod fault_tests;

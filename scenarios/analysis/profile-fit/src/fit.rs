@@ -25,7 +25,6 @@ const PROBE: Probe = Probe { seed: 1, nodes: 4, members: 1, pods: 200 };
 const STORAGE_KEYS: [&str; 4] = ["network.etcd", "etcd.fsync", "etcd.commit", "etcd.apply"];
 
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Fit {
     /// The text of the file.
     pub profile: String,

@@ -88,7 +88,6 @@ impl Summary {
     }
 
     /// Like [`Summary::json`], with the runner's profile in the commands.
-    #[doc(hidden)]
     pub fn describe_as_json(&self, runner: &Runner) -> Value {
         let rows = |rows: Vec<(&'static str, u64)>| {
             rows.into_iter().map(|(name, count)| (name.to_owned(), json!(count))).collect::<serde_json::Map<_, _>>()

@@ -64,7 +64,6 @@ pub fn run_seed(seed: u64, runner: &Runner) -> (Outcome, Option<Session>) {
 }
 
 /// Like [`run`], but of the fast paths it compares only those that keep the history, which takes half the time.
-#[doc(hidden)]
 pub fn run_without_outcomes_only(seed: u64, options: &Options) -> Outcome {
     run_comparing(seed, &Runner::new(options), false).0
 }

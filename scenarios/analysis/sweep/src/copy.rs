@@ -48,7 +48,6 @@ impl Copies {
     }
 
     /// Copies what runs of a script have read.
-    #[doc(hidden)]
     pub fn of_inputs(script: &Script, inputs: &Inputs) -> Copies {
         let files = UserFiles::real().of_script(&script.folder, script.is_page());
         let copied = copies(&files, inputs);
@@ -71,7 +70,6 @@ impl Copies {
     }
 
     /// The path among the copies of a file that is beside the script.
-    #[doc(hidden)]
     pub fn beside(&self, script: &Script, name: &str) -> String {
         let files = UserFiles::real();
         relative(&files.resolved(&self.folder), &files.resolved(&script.folder).join(name))

@@ -19,7 +19,6 @@ pub type Versions = BTreeMap<String, Version>;
 
 /// A file as a run has read it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Version {
     pub sha256: String,
     roles: BTreeSet<Role>,

@@ -45,7 +45,6 @@ impl Shard {
 
     /// Whether the run at this position of the sweep belongs to the shard. Of `count` neighbours each shard has one;
     /// which one changes from group to group, so that no shard gets all runs of an expensive configuration.
-    #[doc(hidden)]
     pub fn has(&self, position: usize) -> bool {
         let shift = (mixed((position / self.count) as u64) % self.count as u64) as usize;
         (position % self.count + shift) % self.count == self.number - 1

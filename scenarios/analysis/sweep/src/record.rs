@@ -19,7 +19,6 @@ pub struct Record {
     #[serde(default, skip_serializing_if = "is_first")]
     pub attempt: u32,
     /// The files that it has read, unless an earlier line of its results file has the same ones.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Versions::is_empty")]
     pub inputs: Versions,
     pub end: Ending,

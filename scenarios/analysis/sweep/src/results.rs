@@ -47,7 +47,6 @@ pub struct Results {
     /// The result of each run, by the place of its configuration and its seed.
     runs: BTreeMap<(usize, u64), Found>,
     /// The files that the runs have read.
-    #[doc(hidden)]
     pub inputs: Versions,
     /// Sentences about lines that were left out.
     pub warnings: Vec<String>,

@@ -19,12 +19,6 @@ pub struct Task {
     pub attempt: u32,
 }
 
-/// Panics are reported with their run, not when they happen. [`run`] sees to that by itself.
-#[deprecated(note = "`run` does this by itself")]
-pub fn collect_panics() {
-    panics::install_hook();
-}
-
 /// Runs a task. `None` if the run was interrupted. Errors of the script come with their reports.
 pub fn run(
     script: &Script,

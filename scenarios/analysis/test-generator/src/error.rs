@@ -9,7 +9,6 @@ use simulation::project::ProjectError;
 
 #[derive(Debug, thiserror::Error)]
 #[error("{}", self.diagnostic())]
-#[non_exhaustive]
 pub enum Error {
     Unreadable {
         path: String,

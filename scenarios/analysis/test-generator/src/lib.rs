@@ -38,7 +38,6 @@ use crate::sources::Sources;
 
 /// What [`generate`] has done.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Generated {
     pub written: Vec<PathBuf>,
     /// What was assumed or left out.

@@ -23,7 +23,6 @@ const MAX_ROWS: usize = 4;
 /// The part of a screen for the verdict and the findings. [lines]
 const MAX_LINES: usize = 22;
 
-#[non_exhaustive]
 pub struct Answer {
     /// In the order of the seeds.
     pub by_seed: Vec<(u64, Verdict)>,
@@ -37,7 +36,6 @@ pub struct Answer {
     pub left_out: Option<String>,
     pub assumptions: Assumptions,
     /// In the order of the seeds.
-    #[doc(hidden)]
     pub node_changes: Vec<NodeChanges>,
     /// With the number of the nodes that the question is about.
     purpose: (Purpose, usize),

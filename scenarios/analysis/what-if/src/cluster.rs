@@ -21,7 +21,7 @@ use simulation::spec::karpenter::list_node_pools;
 use verdict::Level;
 use verdict::coverage::Unjudged;
 use verdict::text::names;
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 
 use crate::derivation::Derivation;
 use crate::error::{AnswerError, QuestionError};
@@ -71,10 +71,8 @@ pub struct Cluster {
     paths: Vec<PathBuf>,
     pub policy: Policy,
     /// The options for rendering the Helm charts that a question names.
-    #[doc(hidden)]
     pub rendering: render::Options,
     /// For a derived cluster: the manifests as the user wrote them. They are the default base of a change.
-    #[doc(hidden)]
     pub written: Arc<render::Rendered>,
     pub unjudged: Vec<Unjudged>,
     pub progress: Arc<dyn Progress>,
@@ -138,7 +136,6 @@ impl Cluster {
     }
 
     /// Reads the manifests of a change to this cluster.
-    #[doc(hidden)]
     pub fn change_reader(&self) -> ChangeReader {
         ChangeReader {
             rendering: self.rendering.clone(),
@@ -149,7 +146,6 @@ impl Cluster {
 
     /// Turns a proposal into a change for this cluster, and returns it with its assumptions. This also adapts the
     /// cluster to the change, so call it before the cluster starts.
-    #[doc(hidden)]
     pub fn prepare_and_fit(&mut self, proposal: Proposal) -> (Change, Vec<String>) {
         let sides = proposal.base.iter().chain([&proposal.manifests, &proposal.deleted]);
         if let Some(saved) = derive::with_stand_ins(&self.saved, sides.flat_map(|side| &side.objects), &self.options) {
@@ -202,7 +198,6 @@ impl Cluster {
     }
 
     /// The line that describes the derived cluster to the user. `None` for a saved cluster.
-    #[doc(hidden)]
     pub fn derived(&self) -> Option<&str> {
         self.derivation.as_ref().map(|it| it.line.as_str())
     }
@@ -210,7 +205,6 @@ impl Cluster {
     /// Returns the manifests of a derived cluster if a subset of them can be simulated alone. That requires enough
     /// capacity that workloads never compete, before or after the change. It also requires that no autoscaler runs,
     /// because an autoscaler would remove the nodes of the workloads that are left out.
-    #[doc(hidden)]
     pub fn list_separable_manifests(&self, change: &Change) -> Option<&[Value]> {
         if self.scales_nodes() {
             return None;
@@ -223,14 +217,12 @@ impl Cluster {
     }
 
     /// Whether the cluster autoscaler or Karpenter adds and removes nodes.
-    #[doc(hidden)]
     pub fn scales_nodes(&self) -> bool {
         !self.spec["autoscaler"].is_null()
             || self.provisioning.has_karpenter && self.nodes.0.iter().any(|it| karpenter_pool(&it.labels).is_some())
     }
 
     /// Does what `--autoscaler off` does, before the start. Returns whether anything would have added nodes.
-    #[doc(hidden)]
     pub fn turn_off_autoscalers(&mut self) -> bool {
         let unread = self.list_unread_pools().to_vec();
         self.unjudged.retain(|one| !unread.contains(one));
@@ -238,32 +230,27 @@ impl Cluster {
     }
 
     /// Whether wavetank chose the nodes to fit the manifests.
-    #[doc(hidden)]
     pub fn has_fitted_nodes(&self) -> bool {
         self.derivation.as_ref().is_some_and(|it| it.fitted_pools.is_some())
     }
 
     /// The workloads whose rollouts made wavetank add nodes to the derived cluster, each with the node count it needs.
-    #[doc(hidden)]
     pub fn list_wide_rollouts(&self) -> &[(Value, u64)] {
         self.derivation.as_ref().and_then(|it| it.fitted_pools.as_ref()).map_or(&[], |pools| &pools.wide_rollouts)
     }
 
     /// The labels that the derived nodes got only because a change needs them.
-    #[doc(hidden)]
     pub fn list_new_labels(&self) -> Vec<String> {
         self.derivation.iter().flat_map(|it| it.new_labels.iter().cloned()).collect()
     }
 
     /// What the project says about the programs of images.
-    #[doc(hidden)]
     pub fn image_descriptions(&self) -> &Value {
         &self.spec["images"]
     }
 
     /// A copy of the cluster with only the wanted [manifests](Cluster::list_separable_manifests), for checking a change
     /// that affects only those manifests.
-    #[doc(hidden)]
     pub fn select(&self, is_wanted: &dyn Fn(&Value) -> bool, change: &Change) -> Cluster {
         let whole = self.derivation.as_ref().expect("only manifests are separable");
         let mut spec = self.spec.clone();
@@ -288,7 +275,6 @@ impl Cluster {
     }
 
     /// The last step before a change is compared with its base: see [`Derived::assume_disks`].
-    #[doc(hidden)]
     pub fn assume_disks(&mut self, change: &Change) {
         if let Some(derivation) = &mut self.derivation
             && derivation.derived.assume_disks(&change.list_written())
@@ -309,7 +295,6 @@ impl Cluster {
     }
 
     /// Like [`Cluster::read`], but also adapts the cluster to the manifests that the question applies.
-    #[doc(hidden)]
     pub fn read_and_fit(&mut self, words: &[impl AsRef<str>]) -> Result<Asked, QuestionError> {
         let reading = Reading::of(words, self.objects(), (&self.nodes, &self.provisioning), &self.change_reader())?;
         let mut asked = reading.finish(words, |proposal| self.prepare_and_fit(proposal));
@@ -430,7 +415,6 @@ impl Cluster {
 
     /// Starts the cluster with a placement of pods that does not depend on the seed. A saved cluster keeps its
     /// placement. Otherwise the pods are spread as widely as their rules allow.
-    #[doc(hidden)]
     pub fn start_steered(&self) -> Result<Fork, AnswerError> {
         Ok(self.start_with(&[1], &[], CommonStart::spread_pods)?.remove(0))
     }

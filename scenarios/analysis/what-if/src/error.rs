@@ -57,7 +57,6 @@ pub enum AnswerError {
     },
     Interrupted,
     /// The simulator has crashed in the question's script; the text is the script's report.
-    #[doc(hidden)]
     CrashInScript(String),
 }
 
@@ -76,12 +75,10 @@ impl AnswerError {
     }
 
     /// Whether the cause is a bug in wavetank, and not the user's input.
-    #[doc(hidden)]
     pub fn is_crash(&self) -> bool {
         matches!(self, AnswerError::Crash { .. } | AnswerError::CrashInScript(_))
     }
 
-    #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
             AnswerError::OwnNodes => Diagnostic::new("`--nodes` is for manifests; the saved cluster has its own nodes"),

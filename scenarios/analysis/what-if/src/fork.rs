@@ -34,10 +34,8 @@ pub trait Progress: Send + Sync {
     /// One of the runs of `begin` is over.
     fn end(&self) {}
     /// The work that is left, in words: `3 searches for remedies`.
-    #[doc(hidden)]
     fn show_remaining(&self, _work: String) {}
     /// What stops the runs early.
-    #[doc(hidden)]
     fn interrupt(&self) -> Interrupt {
         Interrupt::default()
     }
@@ -101,7 +99,6 @@ impl Fork {
     }
 
     /// Whether the real cluster may have disruption budgets that were not saved.
-    #[doc(hidden)]
     pub fn may_lack_budgets(&self) -> bool {
         self.overrides.saved_cluster.as_deref().is_some_and(saved_cluster::may_lack_budgets)
     }
@@ -137,7 +134,6 @@ impl Fork {
     }
 
     /// The same fork for many questions: its autoscalers scale down once, and not for each.
-    #[doc(hidden)]
     pub fn for_many_questions(&self) -> Result<Fork, AnswerError> {
         let copy = contained(self.seed, || {
             let mut session = self.session();
@@ -149,7 +145,6 @@ impl Fork {
     }
 
     /// After [`Fork::for_many_questions`]: the copy at the minimum, if any autoscaler is above it.
-    #[doc(hidden)]
     pub fn at_minimum(&self) -> Option<&Fork> {
         self.at_minimum.as_deref().filter(|lowered| lowered.seed == self.seed)
     }
@@ -167,7 +162,6 @@ impl Fork {
     }
 
     /// The verdict of [`Fork::ask`] on a change, and the cluster once that change has settled.
-    #[doc(hidden)]
     pub fn make_change(&self, asked: &Asked) -> Result<(Ran, Fork), AnswerError> {
         let (ran, mut session) = self.ask(asked)?;
         // The cluster without the change is not given the time in which an autoscaler removes nodes either.
@@ -178,19 +172,16 @@ impl Fork {
     }
 
     /// The same fork at the end of one of its runs.
-    #[doc(hidden)]
     pub fn at(&self, session: Session) -> Fork {
         Fork { start: start(&self.start.spec, session), at_minimum: None, ..self.clone() }
     }
 
     /// The same cluster, whose runs have another seed.
-    #[doc(hidden)]
     pub fn with_seed(&self, seed: u64) -> Fork {
         Fork { seed, ..self.clone() }
     }
 
     /// The same cluster, in which trials leave the pods of these workloads alone.
-    #[doc(hidden)]
     pub fn with_bystanders(&self, workloads: &Arc<BTreeSet<Subject>>) -> Result<Fork, AnswerError> {
         if workloads.is_empty() {
             return Ok(self.clone());
@@ -199,7 +190,6 @@ impl Fork {
     }
 
     /// A copy of the cluster after `work`, which no verdict covers.
-    #[doc(hidden)]
     pub fn prepare(&self, work: impl FnOnce(&mut Session)) -> Result<Fork, AnswerError> {
         contained(self.seed, || {
             let mut session = self.session().clone();
@@ -232,7 +222,6 @@ impl Fork {
     }
 
     /// Runs statements whose commands may fail; also returns those commands.
-    #[doc(hidden)]
     pub fn attempt(&self, steps: &str) -> Result<(Ran, Session, Vec<Typed>), AnswerError> {
         let text = format!("cluster({});\n{steps}", text::in_rhai(&self.start.spec));
         let script = Script { name: "what-if.rhai".to_owned(), folder: self.overrides.folder.clone(), text };

@@ -21,7 +21,6 @@ const MAX_REASONS: usize = 6;
 
 /// With one seed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct NodeChanges {
     pub seed: u64,
     /// The nodes of an upgrade or a consolidation that were drained.
@@ -40,7 +39,6 @@ pub struct NodeChanges {
 
 /// The workload whose pods were the last on their nodes for the longest time.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Delay {
     pub workload: Subject,
     pub drains: usize,
@@ -50,7 +48,6 @@ pub struct Delay {
 
 /// A node that Karpenter has left alone.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Kept {
     pub node: String,
     /// `None` if the reason is about the node itself.

@@ -74,7 +74,6 @@ impl Nodes {
     }
 
     /// The nodes of several places, each once; or some of them: `2 of POOL`, `25% of POOL`, `25%`.
-    #[doc(hidden)]
     pub fn select(&self, words: &[&str]) -> Result<Vec<&Node>, QuestionError> {
         let (part, places) = match words {
             [part, "of", places @ ..] if !places.is_empty() => (Some(*part), places),

@@ -114,7 +114,6 @@ fn merge(into: &mut Value, fields: &Value) {
 
 impl Change {
     /// The object that it changes; for more nodes, the one that they are like.
-    #[doc(hidden)]
     pub fn object(&self) -> Subject {
         match &self.action {
             Action::Edit { object, .. } | Action::Budget { object, .. } | Action::Delete(object) => object.who.clone(),
@@ -148,7 +147,6 @@ impl Change {
     }
 
     /// The change as YAML for a file in which its object has this name and namespace; `None` for nodes.
-    #[doc(hidden)]
     pub fn yaml(&self, name: &str, namespace: Option<&str>) -> Option<String> {
         let mut document = self.document()?;
         let metadata = document["metadata"].as_object_mut()?;
@@ -233,7 +231,6 @@ impl Patch {
     }
 
     /// Whether it gives any workload more pods.
-    #[doc(hidden)]
     pub fn adds_replicas(&self) -> bool {
         self.0.iter().any(|change| replicas_of(change).is_some())
     }
@@ -290,7 +287,6 @@ pub fn read(path: &Path, nodes: &Nodes, namespace: Option<&str>) -> Result<Strin
 
 /// A file of patches that was read.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct PatchFile {
     /// The statements that add the nodes of its comments.
     pub node_steps: String,

@@ -72,7 +72,6 @@ pub struct ApiCall {
 
 impl ApiCall {
     /// Whether it goes on, so that no timeout of the server applies; Kubernetes: BasicLongRunningRequestCheck.
-    #[doc(hidden)]
     pub fn is_long_running(&self) -> bool {
         self.verb == ApiVerb::Watch
             || matches!(self.subresource.as_deref(), Some("log" | "exec" | "attach" | "portforward" | "proxy"))

@@ -64,7 +64,6 @@ pub fn is_deleting(object: &Value) -> bool {
 }
 
 /// The text of a `List` of these objects. It copies none of them: as values, they take many times the memory.
-#[doc(hidden)]
 pub fn list_text(objects: &[&Value]) -> String {
     let items = serde_json::to_string(objects).expect("a value is valid JSON");
     format!(r#"{{"apiVersion":"v1","items":{items},"kind":"List"}}"#)

@@ -82,7 +82,6 @@ pub(crate) fn with_duplicates(text: &str) -> Result<(Value, Vec<String>), String
 }
 
 /// A scalar without a tag, as it is written.
-#[doc(hidden)]
 pub struct Scalar<'a> {
     pub text: &'a str,
     pub is_plain: bool,
@@ -94,14 +93,12 @@ pub struct Scalar<'a> {
 type Dialect<'d> = dyn FnMut(Scalar<'_>) -> Result<Value, String> + 'd;
 
 /// One document for a program that reads scalars in its own way, and refuses repeated keys.
-#[doc(hidden)]
 pub fn value_with(text: &str, copies: &mut Allowance<'static>, dialect: &mut Dialect<'_>) -> Result<Value, String> {
     let (value, duplicates) = document(text, copies, Some(dialect))?;
     duplicates.into_iter().next().map_or(Ok(value), Err)
 }
 
 /// The texts between `---`, each with the number of its first line that is no comment. Empty ones are omitted.
-#[doc(hidden)]
 pub fn parts(text: &str) -> Vec<(usize, &str)> {
     let mut parts = Vec::new();
     let mut first = None;
@@ -316,7 +313,6 @@ pub(crate) fn is_text(plain: &str) -> bool {
 }
 
 /// `2026-1-2`, optionally with a time of day after `T`, `t` or a blank.
-#[doc(hidden)]
 pub fn is_time(text: &str) -> bool {
     // Every scalar of a file comes here, and some are whole dashboards.
     if text.as_bytes().get(4) != Some(&b'-') {
@@ -340,7 +336,6 @@ pub fn is_time(text: &str) -> bool {
 }
 
 /// The value of a plain scalar in YAML 1.1, as go-yaml reads it.
-#[doc(hidden)]
 pub fn resolve(text: &str) -> Value {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return Value::Null,

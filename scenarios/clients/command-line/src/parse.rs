@@ -1,9 +1,5 @@
 //! Splits a command line that no shell runs into words and stages.
 
-mod deprecated;
-
-pub use self::deprecated::*;
-
 /// Why a line cannot be split into words.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SplitError {

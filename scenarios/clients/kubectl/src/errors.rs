@@ -14,7 +14,6 @@ pub(crate) const SERVER: &str = "127.0.0.1:6443";
 
 /// An error with which kubectl has ended. It names what a host cannot see in the answers of the API server.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum KubectlError {
     /// A manifest has a kind that the cluster does not serve, so no request was sent for it.
     UnknownKind {

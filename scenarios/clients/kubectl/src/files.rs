@@ -39,7 +39,6 @@ pub trait Files {
     }
 
     /// Whether `path` is a symbolic link.
-    #[doc(hidden)]
     fn is_link(&self, path: &str) -> bool {
         let _ = path;
         false

@@ -89,7 +89,6 @@ impl Kubeconfigs {
     /// Writes the context of a local cluster anew, with its cluster and its user.
     ///
     /// Models: minikube pkg/minikube/kubeconfig/settings.go (PopulateFromSettings).
-    #[doc(hidden)]
     pub fn write_local_context(&mut self, name: &str, namespace: &str) {
         self.0.deleted.remove(name);
         let admin = Config::of_admin();
@@ -102,7 +101,6 @@ impl Kubeconfigs {
     /// Undoes [`Self::write_local_context`].
     ///
     /// Models: minikube pkg/minikube/kubeconfig/context.go (DeleteContext).
-    #[doc(hidden)]
     pub fn remove_local_context(&mut self, name: &str) {
         self.0.deleted.insert(name.to_owned());
         let Some(config) = self.0.files.get_mut(DEFAULT_FILE) else { return };
@@ -115,7 +113,6 @@ impl Kubeconfigs {
     }
 
     /// Makes a context the current one, if the default file has it.
-    #[doc(hidden)]
     pub fn select_context(&mut self, name: &str) {
         if let Some(config) = self.0.files.get_mut(DEFAULT_FILE)
             && config.contexts.contains_key(name)
@@ -129,7 +126,6 @@ impl Kubeconfigs {
     ///
     /// Models: kind pkg/cluster/internal/kubeconfig/internal/kubeconfig/remove.go, minikube
     /// pkg/minikube/kubeconfig/context.go (DeleteContext).
-    #[doc(hidden)]
     pub fn remove_local_cluster(&mut self, context: &str) {
         self.0.deleted.insert(context.to_owned());
         let Some(config) = self.0.files.get_mut(DEFAULT_FILE) else { return };
@@ -144,7 +140,6 @@ impl Kubeconfigs {
     }
 
     /// The files after a tool has created a new cluster with this context.
-    #[doc(hidden)]
     pub fn renew_for_cluster(&self, context: &str) -> Kubeconfigs {
         let mut deleted = self.0.deleted.clone();
         deleted.remove(context);
@@ -153,7 +148,6 @@ impl Kubeconfigs {
 
     /// Set if these files are no change, but kubectl's report that it has taken a name without an entry for that of the
     /// simulated cluster.
-    #[doc(hidden)]
     pub fn read_guess(&self) -> Option<&str> {
         self.0.guess.as_deref()
     }

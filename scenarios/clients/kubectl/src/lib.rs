@@ -99,7 +99,6 @@ mod verbs_tests;
 
 use std::sync::Arc;
 
-#[doc(hidden)]
 pub use ::replay::{Reading, ReadingKind};
 pub use api::schema::descriptions;
 pub use api::{Answer, ApiCall, ApiVerb, Discovered, PatchType, rows, yaml_document, yaml_documents, yaml_text};
@@ -139,7 +138,6 @@ pub struct Kubectl {
     /// For a kubectl in a container: what it has in place of the default kubeconfig.
     pub pod: Option<InPod>,
     /// Whether the host wants to know which words of the output are ages, measurements or random.
-    #[doc(hidden)]
     pub reports_readings: bool,
 }
 
@@ -219,7 +217,6 @@ pub enum Call {
 
 /// An editor that kubectl runs on a temporary file.
 #[derive(Clone, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Editor {
     /// With the path.
     pub argv: Vec<String>,

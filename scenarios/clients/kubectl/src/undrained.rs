@@ -3,14 +3,12 @@
 use objects::Key;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct UndrainedNode {
     pub name: String,
     pub errors: Vec<DrainError>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct DrainError {
     /// As kubectl prints it.
     pub message: String,

@@ -98,7 +98,6 @@ pub struct Chunk {
 
 /// A word of the output that depends on the moment or on chance, and not on what the user has written.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub struct Reading {
     pub kind: ReadingKind,
     pub word: String,
@@ -108,7 +107,6 @@ pub struct Reading {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub enum ReadingKind {
     /// A word of a table's cell that has ages.
     AgeInTable,
@@ -144,7 +142,6 @@ pub struct Run<P: Program> {
     /// What a program that is done has reported as errors.
     pub errors: Errors<P>,
     /// A replay reports the same readings again.
-    #[doc(hidden)]
     pub readings: Vec<Reading>,
 }
 
@@ -198,7 +195,6 @@ pub struct Replay<'a, P: Program> {
     resume: Option<Resume<P::Loop>>,
     /// Watches closed since the host last received a [`Run`].
     pub closed: Vec<usize>,
-    #[doc(hidden)]
     pub readings: Vec<Reading>,
     host: Option<Host<'a, P>>,
 }

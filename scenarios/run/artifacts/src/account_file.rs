@@ -7,7 +7,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use simulation::session::Session;
 use simulation::session::repeated_commands::complete_account;
-use wavetank_engine::trace::jsonl::Header;
+use trace_file::jsonl::Header;
 use wavetank_reports::account::Account;
 
 use crate::format::ACCOUNT;

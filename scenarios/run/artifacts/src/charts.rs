@@ -10,7 +10,7 @@ use page::RulePicture;
 use script::{Run, Script};
 use simulation::project::ProjectFile;
 use simulation::session::Session;
-use wavetank_engine::trace::packed::Wanted;
+use trace_file::packed::Wanted;
 use wavetank_reports::canvas::{self, Scene};
 use wavetank_reports::drawing::figure::PictureRule;
 use wavetank_reports::drawing::{ChartData, Look};
@@ -49,19 +49,16 @@ pub trait Charts {
         Ok(None)
     }
     /// What happened in the run, in a few sentences.
-    #[doc(hidden)]
     fn summarize(&self, _run: &Run) -> Vec<String> {
         Vec::new()
     }
 
     /// The diagram that a course rule sets for the whole lesson, or else the last diagram of the run, as SVG or PNG.
-    #[doc(hidden)]
     fn draw_diagram(&self, _run: &Run, _format: Format) -> Result<Option<Vec<u8>>, ChartError> {
         Ok(None)
     }
 
     /// The theme of the charts in the run viewer.
-    #[doc(hidden)]
     fn page_theme(&self) -> Theme {
         Theme::light()
     }
@@ -112,7 +109,6 @@ impl Drawings {
     }
 
     /// Like [`Drawings::with_fonts`], and uses the theme of the script's project.
-    #[doc(hidden)]
     pub fn of_script(script: &Script, fonts: &[PathBuf]) -> Result<Drawings, Diagnostic> {
         let mut drawings = Drawings::with_fonts(fonts)?;
         // Ignore an invalid project file here: running the script reports it.
@@ -128,13 +124,11 @@ impl Drawings {
     }
 
     /// A copy for a site or slides, whose readers have no transcript.
-    #[doc(hidden)]
     pub fn for_site(&self) -> Drawings {
         Drawings { is_for_site: true, ..self.clone() }
     }
 
     /// A copy for drawing only this run. It reads the trace once, and reuses the result for all files and the summary.
-    #[doc(hidden)]
     pub fn for_run(&self, run: &Run) -> Drawings {
         // Ignore an error here: each file that needs the trace meets the same error again, and reports it.
         match panics::contain(|| self.read_chart_data(run)) {
@@ -151,7 +145,6 @@ impl Drawings {
     }
 
     /// The arguments of the `why` command that explains the worst trouble of a run.
-    #[doc(hidden)]
     pub fn suggest_question(&self, run: &Run) -> Option<Vec<String>> {
         panics::contain(|| self.read_chart_data(run).ok()??.suggest_question()).ok()?
     }
@@ -268,7 +261,6 @@ fn find_picture_rule(run: &Run) -> Option<PictureRule> {
 }
 
 impl Charts for Drawings {
-    #[doc(hidden)]
     fn summarize(&self, run: &Run) -> Vec<String> {
         // A run whose trace is lost, or that has crashed, still gets the rest of its summary.
         let Ok(Some(mut sentences)) = panics::contain(|| Some(self.read_chart_data(run).ok()??.summarize())) else {
@@ -282,7 +274,6 @@ impl Charts for Drawings {
         sentences
     }
 
-    #[doc(hidden)]
     fn draw_diagram(&self, run: &Run, format: Format) -> Result<Option<Vec<u8>>, ChartError> {
         let draw = |scene: &Scene| {
             let drawn = if format == Format::Png { self.bitmap(scene) } else { canvas::svg(scene).map(Vec::from) };

@@ -22,7 +22,6 @@ mod manifest;
 mod objects_file;
 pub mod own_figures;
 mod page_text;
-#[doc(hidden)]
 pub mod recipe;
 pub mod run_page;
 pub mod snapshot;

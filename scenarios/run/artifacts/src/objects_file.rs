@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
-use wavetank_engine::trace::jsonl::Header;
+use trace_file::jsonl::Header;
 use wavetank_reports::history::{History, HistoryError};
 
 use crate::format::OBJECTS;

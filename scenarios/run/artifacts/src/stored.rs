@@ -12,10 +12,10 @@ use figures::chart_request::{Source, Unreadable, derived_account};
 use host_files::accesses::{self, Access};
 use inputs::files::UserFiles;
 use simulation::project::{ProjectError, ProjectFile};
+use trace_file::jsonl::{Found, Header, PresentPod, Reader, TraceError};
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
-use wavetank_engine::trace::jsonl::{Found, Header, PresentPod, Reader, TraceError};
 use wavetank_reports::account::{Account, KnownFaults};
 use wavetank_reports::history::History;
 use wavetank_reports::series::{Panel, read_csv, read_expectations};
@@ -97,18 +97,8 @@ impl Stored {
     }
 
     /// [`Stored::open`] with the hint as a value.
-    #[doc(hidden)]
     pub fn find(run: Option<&Path>) -> Result<Self, Diagnostic> {
         Self::read(trace_of(run, "")?)
-    }
-
-    /// The same for commands that take the run as `--out`.
-    ///
-    /// # Errors
-    /// A sentence for the user, with the path.
-    #[deprecated(note = "use `Stored::open`")]
-    pub fn open_out(out: Option<&Path>) -> Result<Self, String> {
-        trace_of(out, " with --out").and_then(Self::read).map_err(|error| error.to_string())
     }
 
     fn read(trace: PathBuf) -> Result<Self, Diagnostic> {
@@ -179,7 +169,6 @@ impl Stored {
     }
 
     /// What it takes to repeat the run. A trace that a later run has kept beside its own has none.
-    #[doc(hidden)]
     pub fn find_recipe(&self) -> Option<Recipe> {
         let manifest = Manifest::read(self.folder(), crate::RUN.manifest)?;
         let is_listed =
@@ -372,7 +361,7 @@ mod tests {
     use std::fs;
 
     use script::{Options, Script, Unwatched};
-    use wavetank_engine::trace::jsonl;
+    use trace_file::jsonl;
     use wavetank_reports::from_trace;
 
     use super::*;

@@ -5,7 +5,6 @@ use serde_json::Value;
 use crate::manifest::identity;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum PatchError {
     #[error("{0}")]
     Syntax(String),

@@ -16,7 +16,6 @@ use crate::side::Side;
 use crate::value::Change;
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Proposal {
     /// The manifests before the change, if the user has named them.
     pub base: Option<Side>,

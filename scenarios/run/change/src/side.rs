@@ -17,7 +17,6 @@ use crate::secrets::{Secrets, WrittenSecret};
 const STORED: [&str; 5] = ["uid", "resourceVersion", "creationTimestamp", "generation", "managedFields"];
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Side {
     /// Namespaces and definitions first.
     pub objects: Vec<Value>,

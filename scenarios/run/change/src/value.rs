@@ -15,7 +15,6 @@ use crate::hooks::{is_hook, runs_pods};
 /// Everything that is needed to apply a change. [`Proposal`](crate::Proposal) makes one from the user's files.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Change {
     /// The manifests before the change, as far as they are known. Objects and fields that only they have are removed.
     pub base: Vec<Value>,
@@ -40,7 +39,6 @@ pub struct Change {
     pub noted: Vec<Unjudged>,
     /// The edited objects that the cluster may not get as they are written, before and after; `null` if missing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub written: Vec<[Value; 2]>,
     #[serde(skip_serializing_if = "ChangedLinks::is_empty")]
     pub links: ChangedLinks,
@@ -101,7 +99,6 @@ fn serialize_unjudged<S: Serializer>(all: &[Unjudged], serializer: S) -> Result<
 }
 
 /// An object that one release gives up, and that another one has after the change.
-#[non_exhaustive]
 pub struct Move<'a> {
     pub who: &'a Subject,
     pub from: &'a Release,
@@ -120,7 +117,6 @@ struct Reinstalled {
 /// A release with the objects that it has before or after the change.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ReleaseObjects {
     pub release: Release,
     pub objects: Vec<Subject>,

@@ -13,12 +13,10 @@ mod paths;
 use std::fmt;
 use std::path::PathBuf;
 
-#[doc(hidden)]
 pub use self::paths::PathText;
 
 /// An error for the user. It prints without the word `error:` and without a final line break.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Diagnostic {
     pub place: Option<Place>,
     /// What is wrong, without a full stop.
@@ -28,7 +26,6 @@ pub struct Diagnostic {
 
 /// A file of the user, or a line in it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Place {
     pub file: PathBuf,
     /// From 1; `None` if the error is about the whole file.
@@ -38,7 +35,6 @@ pub struct Place {
 
 /// What the user can do. It prints on a line of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Hint {
     pub text: String,
     has_label: bool,

@@ -5,7 +5,6 @@ use std::sync::OnceLock;
 
 /// How a path is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Access {
     /// The process asks whether something is at the path.
     Lookup,

@@ -3,17 +3,12 @@
 //! The program supplies a [`Disk`]: the command line gives [`RealDisk`], a program without a file system gives a
 //! [`MemoryDisk`]. Which paths a script may name is decided above this interface.
 
-#[doc(hidden)]
 pub mod accesses;
 mod memory;
-#[doc(hidden)]
 pub mod own_command;
-#[doc(hidden)]
 pub mod program;
 mod real;
-#[doc(hidden)]
 pub mod revision;
-#[doc(hidden)]
 pub mod signals;
 
 use std::ffi::OsString;
@@ -29,7 +24,6 @@ pub trait Disk: Send + Sync {
     fn read(&self, path: &Path, maximum: u64) -> io::Result<Vec<u8>>;
 
     /// At most `length` bytes of a file, from the byte `start` on.
-    #[doc(hidden)]
     fn read_part(&self, path: &Path, start: u64, length: u64) -> io::Result<Vec<u8>> {
         let mut bytes = self.read(path, start.saturating_add(length))?;
         Ok(bytes.split_off(usize::try_from(start).unwrap_or(usize::MAX).min(bytes.len())))
@@ -62,7 +56,6 @@ pub trait Disk: Send + Sync {
     }
 
     /// Whether any user of the machine can put files into a folder, as into `/tmp`. Its path has no symlinks.
-    #[doc(hidden)]
     fn is_shared(&self, folder: &Path) -> bool {
         let _ = folder;
         false
@@ -74,7 +67,6 @@ pub trait Disk: Send + Sync {
     }
 
     /// What a real program prints, if the user has allowed it.
-    #[doc(hidden)]
     fn run(&self, call: &program::Call<'_>) -> Result<Vec<u8>, program::ProgramError> {
         Err(program::ProgramError::NotAllowed(call.program))
     }

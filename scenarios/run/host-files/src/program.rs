@@ -28,7 +28,6 @@ const PLACES: [&str; 6] =
     ["HELM_PLUGINS", "HELM_CACHE_HOME", "HELM_CONFIG_HOME", "HELM_DATA_HOME", "KUBECONFIG", "KUSTOMIZE_PLUGIN_HOME"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Program {
     Helm,
     Kustomize,
@@ -48,7 +47,6 @@ pub struct Call<'a> {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.diagnostic())]
-#[non_exhaustive]
 pub enum ProgramError {
     NotAllowed(Program),
     Missing(Program),
@@ -61,7 +59,6 @@ pub enum ProgramError {
 }
 
 impl ProgramError {
-    #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
             ProgramError::NotAllowed(program) => Diagnostic::new(format!(

@@ -21,7 +21,6 @@ static PROGRAMS: RwLock<BTreeSet<Program>> = RwLock::new(BTreeSet::new());
 
 impl RealDisk {
     /// Lets this process start a program.
-    #[doc(hidden)]
     pub fn allow_program(program: Program) {
         PROGRAMS.write().unwrap_or_else(PoisonError::into_inner).insert(program);
     }

@@ -62,7 +62,6 @@ enum Content {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.diagnostic())]
-#[non_exhaustive]
 pub enum RevisionError {
     NoRepository {
         name: String,
@@ -76,7 +75,6 @@ pub enum RevisionError {
 }
 
 impl RevisionError {
-    #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
             RevisionError::NoRepository { name, why } => {

@@ -43,7 +43,6 @@ impl CustomKind<'_> {
 }
 
 /// Whether a cluster stores the object even without its real definition.
-#[doc(hidden)]
 pub fn is_routing(object: &Value) -> bool {
     find_routing_kind(Manifest(object)).is_some()
 }

@@ -10,7 +10,6 @@ use crate::value::kind;
 ///
 /// # Errors
 /// The line and the cause.
-#[doc(hidden)]
 pub fn documents(text: &str) -> Result<Vec<(usize, Value)>, (usize, String)> {
     let lines: Vec<&str> = text.lines().map(str::trim_start).collect();
     let mut stream = Stream::new(text);

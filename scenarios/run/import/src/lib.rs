@@ -30,7 +30,6 @@ mod order;
 mod ranges;
 mod secret_mask;
 mod secrets;
-#[doc(hidden)]
 pub mod servers;
 mod source;
 mod stream;
@@ -73,10 +72,8 @@ pub struct Saved {
     /// Objects without a uid, in the order of the files: they have never been in a cluster and can be applied.
     pub manifests: Vec<Value>,
     /// Whether `manifests` are those of a [`derive::Derived`], so that nothing is derived from them again.
-    #[doc(hidden)]
     pub is_derived: bool,
     /// Custom resources whose definition the files lack, saved ones and manifests.
-    #[doc(hidden)]
     pub undefined: Vec<Value>,
     /// Those of `objects` or `manifests` that the files lack and others refer to.
     pub supposed: Vec<Inferred>,
@@ -94,7 +91,6 @@ pub struct Saved {
 
 /// An object that was not saved, but must have existed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[doc(alias = "Supposed")]
 pub struct Inferred {
     /// `ConfigMap`
     pub kind: String,

@@ -39,7 +39,6 @@ pub trait Files {
     fn list(&self, path: &Path) -> Option<Vec<PathBuf>>;
 
     /// The size of a file, if that is known without reading it. [bytes]
-    #[doc(hidden)]
     fn size(&self, path: &Path) -> Option<u64> {
         let _ = path;
         None

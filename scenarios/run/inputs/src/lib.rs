@@ -11,10 +11,7 @@
 
 pub mod duration;
 pub mod files;
-#[doc(hidden)]
 pub mod real_controllers;
-#[doc(hidden)]
 pub mod real_programs;
-#[doc(hidden)]
 pub mod render;
 pub mod samples;

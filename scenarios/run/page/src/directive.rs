@@ -60,10 +60,8 @@ pub enum Directive {
         rows: Vec<Vec<String>>,
     },
     /// From the course: the pages that this one continues run, and then these commands.
-    #[doc(hidden)]
     Opening(String),
     /// From the course: the set-up of a section or command.
-    #[doc(hidden)]
     CourseSetup(String),
 }
 
@@ -85,7 +83,6 @@ impl Directive {
 
 /// A directive that can't be understood.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[doc(alias = "Mistake")]
 pub struct DirectiveError {
     /// Line of the page, from 1.
     pub line: usize,

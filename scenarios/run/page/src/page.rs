@@ -27,7 +27,6 @@ pub struct Page {
     /// The text with the values that a seed has chosen for its exercises, if they vary. It has the same lines.
     pub varied: Option<String>,
     /// What its course says about it.
-    #[doc(hidden)]
     pub plan: Plan,
 }
 

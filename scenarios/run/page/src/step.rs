@@ -71,10 +71,8 @@ pub struct Command {
     /// Whether the page has colour codes in it, or no-break spaces in the place of some of its blanks.
     pub pasted: bool,
     /// Whether only a heading suggests that the reader has left a container's shell before this command.
-    #[doc(hidden)]
     pub is_place_guessed: bool,
     /// The lines in which a transcript below has it again, with its output.
-    #[doc(hidden)]
     pub repeated: Range<usize>,
 }
 

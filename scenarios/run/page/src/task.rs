@@ -27,7 +27,6 @@ struct Fold {
 }
 
 impl Page {
-    #[doc(hidden)]
     pub fn task(&self, exercise: &Exercise) -> Task {
         let lines = exercise.lines.clone();
         if let Some(line) = exercise.solution {

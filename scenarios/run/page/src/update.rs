@@ -89,7 +89,6 @@ fn replacements(
 }
 
 /// The outputs of several commands as [`update`] writes them below their block.
-#[doc(hidden)]
 pub fn as_one_block(outputs: &[&str]) -> String {
     outputs.iter().flat_map(|output| printed(output)).flat_map(|line| [line, "\n"]).collect()
 }

@@ -15,7 +15,6 @@ const UNKNOWN_FIELD: &str = "unknown field \"";
 const STRICT: &str = "strict decoding error: ";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CommandReport {
     /// The requests that the API server has refused for good. Empty if the command has succeeded all the same.
     pub refusals: Vec<Refusal>,
@@ -28,25 +27,18 @@ pub struct CommandReport {
     /// Whether the API server has accepted any request.
     pub has_accepted_request: bool,
     /// Whether one of those was no mere read.
-    #[doc(hidden)]
     pub has_accepted_write: bool,
     /// Whether such a write has left an object other than the command had read it.
-    #[doc(hidden)]
     pub has_changed_object: bool,
     /// Whether it has restarted a workload with available pods, or has changed its image.
-    #[doc(hidden)]
     pub has_started_rollout: bool,
     /// Whether it has deleted or evicted a pod.
-    #[doc(hidden)]
     pub has_removed_pod: bool,
     /// The lists with a label selector that were empty.
-    #[doc(hidden)]
     pub empty_lists: Vec<Target>,
     /// The pods to which the NetworkPolicies and PodDisruptionBudgets apply that it has created.
-    #[doc(hidden)]
     pub pod_selectors: Vec<Target>,
     /// The objects that it has written, if it has been asked to list them.
-    #[doc(hidden)]
     pub changes: Option<Vec<ObjectChange>>,
     /// The resource versions of the objects that it has read.
     read_versions: BTreeSet<String>,
@@ -57,7 +49,6 @@ pub struct CommandReport {
 
 /// A write that the API server has accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ObjectChange {
     pub kind: ChangeKind,
     /// In the plural, without its group: `deployments`.
@@ -67,7 +58,6 @@ pub struct ObjectChange {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ChangeKind {
     Created,
     Changed,
@@ -95,13 +85,11 @@ impl CommandReport {
     }
 
     /// Whether a manifest has a kind that the cluster does not serve.
-    #[doc(hidden)]
     pub fn lacks_kind(&self) -> bool {
         self.errors.iter().any(|error| matches!(error, KubectlError::UnknownKind { .. }))
     }
 
     /// The objects that it has named, and that the API server has not found.
-    #[doc(hidden)]
     pub fn list_missing(&self) -> impl Iterator<Item = Target> {
         self.refusals.iter().filter(|refusal| refusal.status.is_not_found()).filter_map(|refusal| {
             let resource = refusal.resource.split('/').next()?;
@@ -110,7 +98,6 @@ impl CommandReport {
         })
     }
 
-    #[doc(hidden)]
     pub fn note_answer(&mut self, call: &ApiCall, answer: &Answer) {
         match answer {
             Answer::Ok { warnings, body, .. } => {
@@ -182,7 +169,6 @@ impl CommandReport {
         }
     }
 
-    #[doc(hidden)]
     pub fn note_exit(&mut self, code: i32, errors: Vec<KubectlError>) {
         self.errors = errors;
         self.read_versions = BTreeSet::new();

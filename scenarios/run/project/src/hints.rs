@@ -31,7 +31,6 @@ pub fn did_you_mean<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str
 }
 
 /// Whether two words differ as by a typing error. `web-1` and `web-2`, or `api` and `app`, are different names.
-#[doc(hidden)]
 pub fn is_slip(one: &str, other: &str) -> bool {
     // Scripts ask this in their loops, so most pairs are rejected without an allocation.
     let ends = |word: &str| {

@@ -4,7 +4,6 @@
 //! read: they compare both with the Kubernetes schema and with the engine's source. `ignored/edits.yaml` says
 //! which edits of a change get a note.
 
-#[doc(hidden)]
 pub mod edits;
 mod paths;
 mod search;

@@ -37,8 +37,6 @@ pub use self::drift::drift;
 pub use self::metrics::custom_metrics;
 pub use self::stand_ins::yielding_budgets;
 pub(crate) use self::stand_ins::{add as add_stand_ins, add_schedulers};
-#[allow(deprecated)]
-pub use self::unknowns::undefined_kinds;
 pub use self::unknowns::{describe_missing_budgets, left_out_kinds, may_lack_budgets, unknowns, unknowns_with, unread};
 
 /// Time from the start of the processes to that of the script, in which the controllers read the objects.

@@ -5,8 +5,8 @@ use std::path::Path;
 use diagnostics::{Diagnostic, PathText};
 use inputs::files::{Folder, UserFiles};
 use serde_json::{Map, Value};
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
-use wavetank_engine::scheduler::config::document::API_VERSION;
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::config::document::API_VERSION;
 
 /// The value of `key` in `cluster(#{ … })`. The error names the key and the field of the document.
 pub fn from_script(key: &str, value: &Value, folder: &Folder) -> Result<SchedulerConfiguration, Diagnostic> {

@@ -12,9 +12,7 @@ pub mod drain;
 pub mod etcd;
 mod gpus;
 pub mod images;
-#[doc(hidden)]
 pub mod jobs;
-#[doc(hidden)]
 pub mod karpenter;
 pub mod keys;
 pub mod kubelet;
@@ -30,7 +28,6 @@ mod storage;
 mod tests;
 mod timing_fields;
 pub mod traffic;
-#[doc(hidden)]
 pub mod volumes;
 pub mod webhooks;
 pub mod work;
@@ -50,7 +47,7 @@ use wavetank_engine::etcd::Formation;
 use wavetank_engine::kernel::{Duration, Latency};
 use wavetank_engine::objects::quantity::Quantity;
 use wavetank_engine::objects::{Name, calendar, json};
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::setup::{KubeletTiming, NodeSpec, Pull, Setup};
 use wavetank_engine::trace::TraceLevel;
 
@@ -68,7 +65,6 @@ const KUBEADM_WORKERS: usize = 2;
 /// A larger number of nodes is taken for a typing error.
 const MAX_NODES: u64 = 20_000;
 /// The keys of a node that a cluster can set for all its workers.
-#[doc(hidden)]
 pub const SIZES: [&str; 2] = ["cpu", "memory"];
 /// Size of an image in a list without sizes. [bytes]
 const IMAGE_SIZE: u64 = 50 * 1024 * 1024;

@@ -125,13 +125,11 @@ impl Target {
     }
 
     /// The two parts of `deployment/web`.
-    #[doc(hidden)]
     pub fn kind_and_name(&self) -> Option<(&str, &str)> {
         self.object.split_once('/')
     }
 
     /// The same where nothing else will do.
-    #[doc(hidden)]
     pub fn require_kind_and_name(&self) -> Result<(&str, &str), Diagnostic> {
         match split_kind_and_name(&self.object) {
             Some(parts) => Ok(parts),
@@ -143,13 +141,11 @@ impl Target {
     }
 
     /// Whether the words are labels, as in `app=web`.
-    #[doc(hidden)]
     pub fn is_only_labels(&self) -> bool {
         self.selector.is_none() && self.object.contains(['=', '('])
     }
 
     /// Labels without a kind select pods.
-    #[doc(hidden)]
     pub fn select(&self) -> Result<Selection, Diagnostic> {
         let (kind, name) = match self.kind_and_name() {
             _ if self.is_only_labels() || self.object.is_empty() => ("pods", None),
@@ -264,7 +260,6 @@ fn is_name(word: &str) -> bool {
 }
 
 impl TargetError {
-    #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         const FORM: &str = "write it like \"deployment/web\" or \"deployment/web -n shop\"";
         let error = |message: &str, hint: &str| Diagnostic::new(message).with_hints([Hint::without_label(hint)]);
@@ -293,14 +288,6 @@ impl fmt::Display for TargetError {
 }
 
 impl std::error::Error for TargetError {}
-
-/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
-#[cfg(not(clippy))]
-impl From<TargetError> for String {
-    fn from(error: TargetError) -> String {
-        error.to_string()
-    }
-}
 
 #[cfg(test)]
 mod tests {

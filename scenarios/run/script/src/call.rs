@@ -126,7 +126,6 @@ pub(crate) enum Returns {
 }
 
 /// What ends a fault besides the `end` of its handle: in most cases, the function of that name.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Repair {
     Heal,
@@ -181,7 +180,6 @@ pub struct Function {
     pub(crate) run: fn(&Call<'_>) -> Fallible<Dynamic>,
 }
 
-#[doc(hidden)]
 impl Function {
     /// The base of a row, which adds the name, the texts and the arguments. The group follows from the chapter, so a
     /// row states its group only if the function is documented beside those of another group.

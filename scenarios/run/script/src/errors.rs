@@ -118,7 +118,6 @@ pub struct Report {
     /// What to do.
     pub hint: Option<String>,
     /// The panic that has ended the run; `None` for an error in the script.
-    #[doc(hidden)]
     pub crash: Option<panics::Crash>,
 }
 

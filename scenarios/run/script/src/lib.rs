@@ -41,7 +41,6 @@ mod drive;
 mod effects;
 pub mod errors;
 mod evidence;
-#[doc(hidden)]
 pub mod experiment;
 mod fields;
 mod forms;
@@ -87,13 +86,11 @@ pub use limits::Limits;
 pub use measured::{Figure, Measured};
 pub use notices::{Notices, SAVED};
 pub use options::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Unwatched, Watcher};
-#[doc(hidden)]
 pub use page::Checkpoints;
 pub use page::PageRun;
 pub use parsed::Parsed;
 pub use plans::{Acted, Plans};
 pub use running::{Run, run, run_keeping_plans, run_with};
-#[doc(hidden)]
 pub use running::{run_experiment, run_in_course, run_with_offers};
 pub use script::{Script, is_page};
 pub use typed::Typed;

@@ -89,7 +89,6 @@ impl Limits {
     }
 
     /// The limits that are not the default, as [`Limits::set`] takes them.
-    #[doc(hidden)]
     pub fn list_assignments(&self) -> Vec<String> {
         let [calls, string, array, map, output] =
             [self.calls, self.string, self.array, self.map, self.output].map(|size| size as u64);

@@ -66,7 +66,6 @@ pub struct SectionOffers {
 
 /// The attempt of a wait in which a command has run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Attempted {
     Earlier,
     Last,

@@ -46,7 +46,6 @@ impl Parsed {
     }
 
     /// As [`Parsed::check_setting`], with the hint apart from the message.
-    #[doc(hidden)]
     pub fn diagnose_setting(&self, name: &str, value: &str) -> Result<(), Diagnostic> {
         let problem = match self.names.defaults.get(name) {
             Some(default) => settings::value(name, value, default).err(),

@@ -40,7 +40,6 @@ pub struct Plans {
 }
 
 /// What plans have produced.
-#[non_exhaustive]
 pub struct Acted {
     pub transcript: Transcript,
     pub assumptions: Vec<Assumption>,

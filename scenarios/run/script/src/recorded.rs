@@ -18,7 +18,6 @@ pub struct Setting {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub set: Vec<(String, String)>,
     /// The keys that the cluster had from `wavetank.toml`.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "Map::is_empty")]
     pub project: Map<String, Value>,
 }

@@ -64,14 +64,11 @@ pub struct Run {
     /// The chart of the two runs that the last `differences` compared.
     pub futures: Option<series::Chart>,
     /// The fork that the last `differences` compared, if time has passed in that fork.
-    #[doc(hidden)]
     pub compared: Option<Box<Session>>,
     /// The metrics that the script has recorded, in order.
     pub measured: Vec<Measured>,
-    #[doc(hidden)]
     pub outline: Outline,
     /// The forks in which parts of a lesson have run, each with its number in the lesson's plan.
-    #[doc(hidden)]
     pub forks: Vec<(usize, Session)>,
 }
 

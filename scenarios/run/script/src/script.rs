@@ -32,7 +32,6 @@ impl Script {
     }
 
     /// [`Script::read_with`] with the hint as a value.
-    #[doc(hidden)]
     pub fn load(files: &UserFiles, path: &Path) -> Result<Script, Diagnostic> {
         let index = path.join(INDEX);
         let path = if files.has_folder(path) && is_scenario(files, path) { &index } else { path };

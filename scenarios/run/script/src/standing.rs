@@ -9,8 +9,9 @@ use simulation::duration;
 use simulation::session::effects::Request;
 use simulation::session::{Nanos, Session};
 use simulation::transcript::Kind;
+use trace_file::jsonl;
 use wavetank_engine::etcd::EtcdNote;
-use wavetank_engine::trace::{What, jsonl};
+use wavetank_engine::trace::What;
 
 use crate::call::{Call, Function, answer, answer_so_far};
 use crate::errors::{Fallible, Place, Problem};

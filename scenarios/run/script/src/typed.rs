@@ -15,7 +15,6 @@ pub struct Typed {
     /// script ended.
     pub code: Option<i32>,
     /// Of kubectl: what the API server has refused and warned of, and its own errors.
-    #[doc(hidden)]
     pub report: CommandReport,
 }
 

@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufRead;
 
 use serde::Deserialize;
+use trace_file::jsonl;
+use trace_file::packed::{Sort, Wanted};
 use wavetank_engine::objects::{Key, Kind};
-use wavetank_engine::trace::packed::{Sort, Wanted};
-use wavetank_engine::trace::{Record as TraceRecord, jsonl};
+use wavetank_engine::trace::Record as TraceRecord;
 use wavetank_reports::explanation::{Cause, Explanation};
 
 use crate::hints;

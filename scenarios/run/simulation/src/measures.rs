@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use trace_file::packed::{Sort, Wanted};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Key, Kind, labels};
 use wavetank_engine::scheduler::cache::node_info::NodeTerms;
 use wavetank_engine::trace::What;
 use wavetank_engine::trace::note::Change;
-use wavetank_engine::trace::packed::{Sort, Wanted};
 use wavetank_reports::comparison::Measures;
 
 use crate::session::Session;

@@ -73,8 +73,6 @@ pub struct Entry {
 
 /// What the simulator says in an entry of its own. A command may print the same words, so lessons read this instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-#[doc(hidden)]
 pub enum Meaning {
     /// A command has failed unexpectedly. `is_job`: other commands may have been typed since it began.
     Failure {
@@ -120,14 +118,12 @@ impl Transcript {
         self.parts.iter().map(|part| part.line).zip(self.entries())
     }
 
-    #[doc(hidden)]
     pub fn explain_last_entry(&mut self, meaning: Meaning) {
         let last = self.parts.len().checked_sub(1).expect("an entry comes before its meaning");
         self.meanings.insert(last, meaning);
     }
 
     /// `number` counts the [entries](Self::entries) from 0.
-    #[doc(hidden)]
     pub fn find_meaning(&self, number: usize) -> Option<&Meaning> {
         self.meanings.get(&number)
     }

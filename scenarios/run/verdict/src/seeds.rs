@@ -14,7 +14,6 @@ use crate::{AssumedWait, Effect, Finding, Level, Note, Reason, Subject, Verdict}
 
 /// All that any seed has shown.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Verdicts {
     /// The worst of all seeds.
     pub level: Level,
@@ -28,7 +27,6 @@ pub struct Verdicts {
     pub warnings: Vec<String>,
     /// Those of the first seed.
     pub notes: Vec<Note>,
-    #[doc(hidden)]
     pub exceptions: Vec<Exception>,
     /// Workloads that lacked pods before the change, with the first seed.
     pub short_before: Vec<Subject>,
@@ -37,27 +35,20 @@ pub struct Verdicts {
     /// Number of workloads before the change.
     pub workloads: usize,
     /// The workloads that the change deletes on purpose.
-    #[doc(hidden)]
     pub deleted: Vec<Subject>,
     /// What was assumed about the routing of requests.
-    #[doc(hidden)]
     pub assumed: BTreeSet<String>,
     /// The workloads for which a real drain needs `--delete-emptydir-data`.
-    #[doc(hidden)]
     pub drained_with_empty_dir: BTreeSet<Subject>,
     /// The known stores that have lost a pod, and have no volume at their data folder or are caches.
-    #[doc(hidden)]
     pub stores_without_volume: BTreeSet<Subject>,
-    #[doc(hidden)]
     pub assumed_waits: BTreeSet<AssumedWait>,
     /// The numbers of findings of the seed that has the most harmful ones. No single run has those of all seeds.
-    #[doc(hidden)]
     pub counts_of_worst_seed: BTreeMap<Level, usize>,
 }
 
 /// The findings of all seeds that have the same workload and the same kind of effect.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Recurring {
     /// The most harmful of them.
     #[serde(flatten)]

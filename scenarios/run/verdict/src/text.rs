@@ -23,10 +23,8 @@ const ASIDES: usize = 3;
 /// Width of the column with the level.
 const INDENT: usize = 10;
 /// Follows the level in a headline if [`is_outage_of_worst_case`] is true of the finding.
-#[doc(hidden)]
 pub const WITH_WORST_CASE: &str = ", with an outage in the worst case";
 /// The line below a finding of which [`is_outage_of_worst_case`] is true.
-#[doc(hidden)]
 pub const ONLY_WORST_CASE: &str = "that is a full outage, which counts as degraded because it takes the worst case";
 
 /// The first line: the verdict, with the worst finding and its main reason, and the coverage.
@@ -114,7 +112,6 @@ pub fn main_findings(all: &Verdicts) -> (String, usize) {
 }
 
 /// Like [`main_findings`], with `max_lines` lines of findings and `max_asides` entries in each list below them.
-#[doc(hidden)]
 pub fn select_findings(all: &Verdicts, max_lines: usize, max_asides: usize) -> (String, usize) {
     let mut groups: Vec<Vec<&Recurring>> = Vec::new();
     for one in &all.findings {
@@ -410,7 +407,6 @@ pub fn host(node: &str) -> &str {
 
 /// Formats a reason with `write`. One case gets its own text: a pod that is only assumed to stop at once. A gap at the
 /// start of a pod needs no such text, because its reason already says where the time comes from.
-#[doc(hidden)]
 pub fn describe_reason(finding: &Finding, reason: &Reason, write: fn(&Reason) -> String) -> String {
     match reason {
         Reason::NotListening { gap: Gap::AtStop { container, lag, .. } } if finding.rests_on_assumed_program() => {
@@ -425,7 +421,6 @@ pub fn describe_reason(finding: &Finding, reason: &Reason, write: fn(&Reason) ->
 }
 
 /// The cause of a finding in words that are the same for all workloads.
-#[doc(hidden)]
 pub fn name_cause(finding: &Finding) -> &'static str {
     let lacks_claim = finding.reasons.iter().any(|reason| reason.describe_unusable_claim().is_some());
     if finding.name == FindingName::NoNodeFits && lacks_claim {
@@ -439,7 +434,6 @@ pub fn name_cause(finding: &Finding) -> &'static str {
 
 /// Whether a workload is down in a trial that forces the worst case. Such a finding is only "degraded", because no real
 /// failure need be that bad.
-#[doc(hidden)]
 pub fn is_outage_of_worst_case(finding: &Finding) -> bool {
     let is_of_trial = matches!(finding.name, FindingName::DrainedTogether | FindingName::MayShareNode);
     is_of_trial && finding.effect == Effect::Down && finding.level == Level::Degraded
@@ -447,7 +441,6 @@ pub fn is_outage_of_worst_case(finding: &Finding) -> bool {
 
 /// The caveat for pods that became ready while a Service that their init containers name was down. Real init containers
 /// might have waited for that Service. `None` if there are no such pods.
-#[doc(hidden)]
 pub fn describe_assumed_waits<'a>(all: impl IntoIterator<Item = &'a AssumedWait>) -> Option<String> {
     let all = Vec::from_iter(all);
     let workloads = names(BTreeSet::from_iter(all.iter().map(|wait| &wait.who)));
@@ -459,7 +452,6 @@ pub fn describe_assumed_waits<'a>(all: impl IntoIterator<Item = &'a AssumedWait>
 
 /// The reminder that a real drain needs `--delete-emptydir-data`, a flag that the simulated drains always have. `None`
 /// if no pod has needed it.
-#[doc(hidden)]
 pub fn describe_drain_flag<'a>(workloads: impl IntoIterator<Item = &'a Subject>) -> Option<String> {
     let workloads = names(workloads);
     (!workloads.is_empty()).then(|| format!("a real drain needs `--delete-emptydir-data` for the pods of {workloads}"))
@@ -467,7 +459,6 @@ pub fn describe_drain_flag<'a>(workloads: impl IntoIterator<Item = &'a Subject>)
 
 /// The warning about data stores that write into their container's file system. `None` if there are none. It names its
 /// evidence, because an image such as `zabbix-server-mysql` is named after a database that it only uses.
-#[doc(hidden)]
 pub fn describe_missing_volumes<'a>(stores: impl IntoIterator<Item = &'a Subject>) -> Option<String> {
     let stores = names(stores);
     let remark = format!("the image of {stores} suggests data that no volume keeps, so it would be lost with each pod");

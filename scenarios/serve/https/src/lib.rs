@@ -39,7 +39,6 @@ mod respond;
 mod reviews;
 mod service;
 mod spdy;
-#[doc(hidden)]
 pub mod viewer;
 pub mod webhook_client;
 mod wire;

@@ -37,7 +37,6 @@ use wavetank_engine::process::Process;
 pub use self::control::ORDERS;
 use self::crashes::Crashes;
 pub use self::pace::{Pace, Speed};
-#[doc(hidden)]
 pub use self::programs::Controllers;
 pub use self::programs::Programs;
 pub use self::recording::Recording;
@@ -103,7 +102,6 @@ impl Live {
     }
 
     /// Lets this much virtual time pass as fast as possible, before it follows the clock.
-    #[doc(hidden)]
     pub fn catch_up(&mut self, lag: Nanos) {
         self.pace.moved(self.session.now().saturating_add(lag));
     }

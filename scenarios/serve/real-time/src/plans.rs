@@ -8,13 +8,11 @@ use super::Live;
 
 impl Live {
     /// Takes over the plans that the script has left.
-    #[doc(hidden)]
     pub fn set_plans(&mut self, plans: Option<Plans>) {
         self.plans = plans;
     }
 
     /// Whether a planned closure has stopped with an error.
-    #[doc(hidden)]
     pub fn has_failed_plan(&self) -> bool {
         self.has_failed_plan
     }

@@ -27,7 +27,6 @@ pub struct Changes {
 
 /// What has ended a wait.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum Change {
     /// This file or folder differs.
     Saved(PathBuf),

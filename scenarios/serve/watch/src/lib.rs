@@ -25,7 +25,6 @@ const STOP_CHECK: Duration = Duration::from_millis(100);
 
 /// Why a watch cannot go on. An error of the watched command is none of these.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum WatchError {
     #[error("cannot serve the page on 127.0.0.1: {0}")]
     Listen(io::Error),

@@ -35,7 +35,6 @@ pub struct Page {
 
 /// What is the main result of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Display {
     Pictures,
     /// A web page if the command has written one, and otherwise the pictures.

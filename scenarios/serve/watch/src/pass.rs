@@ -11,7 +11,6 @@ use crate::{STOP_CHECK, WatchError};
 
 /// A pass that has ended.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Pass {
     /// `None` if a signal has killed the process.
     pub exit_code: Option<i32>,

@@ -9,11 +9,11 @@ use diagnostics::{Hint, PathText};
 use inputs::files::{UserFiles, decode};
 use profile_fit::{Metrics, fit_profile};
 use serde_json::json;
+use simulation::saved_cluster::is_standard_input;
 
 use super::ImportArgs;
 use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::{FINE, print, print_json};
-use crate::saved_cluster::is_standard_input;
 
 /// Maximum size of one file. [bytes]
 const MAX_BYTES: u64 = 1 << 30;

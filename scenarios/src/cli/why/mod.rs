@@ -236,7 +236,7 @@ mod tests {
     use std::path::Path;
 
     use script::{Options, Script, Unwatched};
-    use wavetank_engine::trace::packed::Wanted;
+    use trace_file::packed::Wanted;
     use wavetank_reports::story::State;
 
     use super::*;

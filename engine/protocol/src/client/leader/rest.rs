@@ -7,7 +7,6 @@ use crate::setup::Setup;
 use kernel::{Duration, Instant};
 use objects::{Key, Lease};
 
-#[doc(hidden)]
 impl LeaderElection {
     /// The Lease that it competes for; `None` without an election.
     pub fn lease_key(&self) -> Option<&Key> {

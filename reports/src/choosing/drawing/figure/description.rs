@@ -50,7 +50,6 @@ pub struct Description {
 
 /// The kinds of figures that have no time axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Diagram {
     /// Zones that hold nodes that hold pods.
     Cluster,
@@ -71,7 +70,6 @@ impl Diagram {
     pub const ALL: [Diagram; 5] =
         [Diagram::Cluster, Diagram::Owners, Diagram::Scheduling, Diagram::Sequence, Diagram::Stages];
 
-    #[doc(hidden)]
     pub fn list_all() -> impl Iterator<Item = Diagram> {
         Diagram::ALL.into_iter().chain([Diagram::References])
     }
@@ -90,7 +88,6 @@ impl Diagram {
 
 /// The resource by whose requests pods are sized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Requests {
     Cpu,
     Memory,
@@ -174,7 +171,6 @@ pub struct Note {
 
 /// What the colour of a pod stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Colors {
     State,
     Version,
@@ -212,7 +208,6 @@ impl Description {
     }
 
     /// Whether the title or the subtitle has a value that is to be measured.
-    #[doc(hidden)]
     pub fn has_measures(&self) -> bool {
         self.title.iter().chain(&self.subtitle).any(|text| super::measures::has_measures(text))
     }

@@ -10,85 +10,30 @@ use crate::duration::short;
 const LISTED: usize = 70;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum FigureError {
-    NoRow {
-        name: String,
-        known: Vec<String>,
-    },
-    NoPart {
-        pod: String,
-        name: String,
-        known: Vec<String>,
-    },
-    NoField {
-        object: String,
-        name: String,
-        known: Vec<String>,
-    },
-    NoObject {
-        name: String,
-        known: Vec<String>,
-    },
-    NoParticipant {
-        name: String,
-        known: Vec<String>,
-    },
-    NoLabel {
-        name: String,
-        known: Vec<String>,
-    },
-    NotColored {
-        name: String,
-        known: Vec<String>,
-    },
+    NoRow { name: String, known: Vec<String> },
+    NoPart { pod: String, name: String, known: Vec<String> },
+    NoField { object: String, name: String, known: Vec<String> },
+    NoObject { name: String, known: Vec<String> },
+    NoParticipant { name: String, known: Vec<String> },
+    NoLabel { name: String, known: Vec<String> },
+    NotColored { name: String, known: Vec<String> },
     NoColor(String),
     NoRowAt(String),
     NoHistory,
     NoTrace(Diagram),
-    Empty {
-        diagram: Diagram,
-        lacks: &'static str,
-    },
+    Empty { diagram: Diagram, lacks: &'static str },
     NotShown(String),
-    NoEvent {
-        name: String,
-        marks: Vec<String>,
-        known: Vec<String>,
-    },
-    NoEventInRow {
-        row: String,
-        name: String,
-        known: Vec<String>,
-    },
-    NotInTime {
-        name: String,
-        period: (u64, u64),
-        instants: Vec<u64>,
-    },
+    NoEvent { name: String, marks: Vec<String>, known: Vec<String> },
+    NoEventInRow { row: String, name: String, known: Vec<String> },
+    NotInTime { name: String, period: (u64, u64), instants: Vec<u64> },
     NoLength(String),
-    NoTime {
-        from: u64,
-        to: u64,
-        end: u64,
-    },
+    NoTime { from: u64, to: u64, end: u64 },
     NoSteps,
-    TooMany {
-        what: &'static str,
-        found: usize,
-        limit: usize,
-    },
-    Names {
-        names: usize,
-        runs: usize,
-    },
-    #[doc(hidden)]
+    TooMany { what: &'static str, found: usize, limit: usize },
+    Names { names: usize, runs: usize },
     NoEnd(String),
-    #[doc(hidden)]
-    NoOutput {
-        name: String,
-        known: Vec<String>,
-    },
+    NoOutput { name: String, known: Vec<String> },
 }
 
 impl fmt::Display for FigureError {
@@ -100,7 +45,6 @@ impl fmt::Display for FigureError {
 
 impl FigureError {
     /// What is wrong, without the hint.
-    #[doc(hidden)]
     pub fn message(&self) -> String {
         match self {
             FigureError::NoRow { name, .. } | FigureError::NoOutput { name, .. } => {
@@ -147,7 +91,6 @@ impl FigureError {
         }
     }
 
-    #[doc(hidden)]
     pub fn hint(&self) -> Option<String> {
         Some(match self {
             FigureError::NoOutput { known, .. } if known.is_empty() => {

@@ -31,14 +31,12 @@ use std::collections::BTreeSet;
 
 pub use self::description::{Arrow, Bracket, Colors, Description, Diagram, Note, Requests, Rows, Span, Stress};
 pub use self::diagrams::Excerpt;
-#[doc(hidden)]
 pub use self::diagrams::PictureRule;
 pub use self::error::FigureError;
 use self::names::Catalogue;
 use self::section::Section;
 pub(super) use self::view::View;
 use super::model::Chart;
-#[doc(hidden)]
 pub use super::rows::OUTPUT_OF;
 use super::rows::{Choice, Room};
 use super::summary::Summary;
@@ -78,7 +76,6 @@ pub struct Extras {
 
 /// What a kind of chart shows, in place of the default rows.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Preset {
     pub shown: Period,
     /// From top to bottom, each with a weight. The heaviest get the room, and one of 0 is drawn only on request.
@@ -93,7 +90,6 @@ pub struct Preset {
     pub is_unbounded: bool,
     /// Whether the figure has the default rows, and the rows of the components that handle pods. `rows` are then drawn
     /// only on request.
-    #[doc(hidden)]
     pub has_default_rows: bool,
 }
 

@@ -7,7 +7,6 @@ use crate::painting::meanings::Tone;
 use crate::reading::account::{CommandOutput, RepeatedCommand};
 
 /// How the name of such a row begins. The command line follows.
-#[doc(hidden)]
 pub const OUTPUT_OF: &str = "output of ";
 
 /// In the order of the account's commands.

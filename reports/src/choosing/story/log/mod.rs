@@ -211,7 +211,6 @@ impl<'a> Log<'a> {
     }
 
     /// Takes the targets of faults from the run's account, and not from their labels.
-    #[doc(hidden)]
     pub fn with_faults(self, faults: KnownFaults) -> Self {
         Log { faults, ..self }
     }

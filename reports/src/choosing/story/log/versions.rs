@@ -14,13 +14,11 @@ use crate::reading::history::{Versions, read_revision};
 
 impl<'a> Log<'a> {
     /// For a finished run. A script that asks during its run means the step that it has just taken.
-    #[doc(hidden)]
     pub fn looking_back(self) -> Self {
         Log { looks_back: true, ..self }
     }
 
     /// Adds the run's troubles, and what only its objects show, such as conditions. All records must have been taken.
-    #[doc(hidden)]
     pub fn with_run(mut self, run: &'a ChartData) -> Self {
         self.run = Some(run);
         self.troubles = run.list_troubles();

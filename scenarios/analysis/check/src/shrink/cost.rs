@@ -9,7 +9,6 @@ use super::Shrinking;
 
 /// The price of the pool's nodes for an hour.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Cost {
     pub before: f64,
     pub after: f64,

@@ -42,7 +42,6 @@ pub const VERB: &str = "shrink";
 
 /// The answer over all seeds.
 #[derive(Serialize)]
-#[non_exhaustive]
 pub struct Shrinking {
     pub result: Conclusion,
     /// The words that select the nodes.
@@ -78,7 +77,6 @@ pub struct Shrinking {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Conclusion {
     Shrink,
     /// The next smaller size does harm.

@@ -2,9 +2,9 @@
 //!
 //! Not checked: whether a cause is the right one. That takes a second run without it.
 
+use trace_file::jsonl::what_name;
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::out::RecordId;
-use wavetank_engine::trace::jsonl::what_name;
 use wavetank_engine::trace::{Origin, Record, What};
 
 use super::{Broken, Held};

@@ -6,9 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wavetank_engine::apiserver::request::Verb;
 use wavetank_engine::client::Agent;
 use wavetank_engine::objects::{Key, Kind};
+use wavetank_engine::protocol::request::Verb;
 use wavetank_engine::trace::note::PodStep;
 use wavetank_engine::trace::{Note, What};
 

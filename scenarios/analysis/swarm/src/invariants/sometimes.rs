@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use wavetank_engine::apiserver::request::{Subresource, Verb};
 use wavetank_engine::client::Agent;
 use wavetank_engine::etcd::EtcdNote;
 use wavetank_engine::objects::ContainerState;
 use wavetank_engine::process::Ending;
+use wavetank_engine::protocol::request::{Subresource, Verb};
 use wavetank_engine::trace::{Note, What};
 
 use super::Stored;

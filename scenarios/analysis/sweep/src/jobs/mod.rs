@@ -142,7 +142,6 @@ impl ClusterArgs {
     }
 
     /// Whether the other machines get copies of the script's files.
-    #[doc(hidden)]
     pub fn copies_inputs(&self) -> bool {
         self.on == Some(Engine::Kubernetes)
     }
@@ -163,7 +162,6 @@ impl ClusterArgs {
     }
 
     /// [`ClusterArgs::submit`] with the hint as a value.
-    #[doc(hidden)]
     pub fn submit_jobs(&self, sweep: &Sweep<'_>) -> Result<Handed, Diagnostic> {
         let typed = words::typed()?;
         let job = self.job(sweep, &typed)?;

@@ -19,7 +19,6 @@ pub struct Question {
 
 /// A question, and what remedies must know about it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Asked {
     pub question: Question,
     /// The nodes that it takes pods from.
@@ -27,7 +26,6 @@ pub struct Asked {
     /// The zones that it takes away as a whole.
     pub zones: Vec<String>,
     /// Whether it applies or deletes objects. The cluster settles first: what was under way is no effect of the change.
-    #[doc(hidden)]
     pub is_change: bool,
     pub(crate) purpose: Purpose,
 }

@@ -15,7 +15,6 @@ use crate::screen::{wrap_paragraph, write_heading};
 const COMMENT: &str = "  # ";
 
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Remedies {
     /// The best one first.
     pub worked: Vec<Remedy>,
@@ -29,7 +28,6 @@ pub struct Remedies {
 }
 
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Remedy {
     #[serde(rename = "changes")]
     pub patch: Patch,
@@ -41,7 +39,6 @@ pub struct Remedy {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Advice {
     pub who: Vec<Subject>,
     /// About each of them.
@@ -71,7 +68,6 @@ impl Remedies {
     }
 
     /// Like `text`, with wrapped lines, and with as many changes and as much advice as fit into `room` lines.
-    #[doc(hidden)]
     pub fn fit_text(&self, room: usize) -> String {
         let mut text = String::new();
         for (changes, advice) in [(3, 3), (2, 2), (2, 1), (1, 1), (1, 0)] {

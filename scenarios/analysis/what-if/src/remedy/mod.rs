@@ -27,7 +27,6 @@ use self::facts::Facts;
 pub use self::found::{Advice, Remedies, Remedy};
 pub use self::harm::Aim;
 use self::harm::{Harm, Suffering};
-#[doc(hidden)]
 pub use self::runner::{Patched, Runner, TryPatch};
 use self::workload::Proposal;
 use crate::cluster::{Fork, Progress};
@@ -104,7 +103,6 @@ impl Remedies {
     }
 
     /// The same for one sort of findings.
-    #[doc(hidden)]
     pub fn search_with_aim(
         asked: &Asked,
         forks: &[Fork],
@@ -167,7 +165,6 @@ impl Remedies {
 }
 
 /// For the `emptyDir` of a store. No patch is tried, because a claim needs a class and a size.
-#[doc(hidden)]
 pub fn advise_claim(volume: &str) -> String {
     if volume.is_empty() {
         return "keep its volume mounted, or accept this finding if the data may go".to_owned();

@@ -5,7 +5,6 @@ use crate::error::AnswerError;
 use crate::patch::Patch;
 use crate::question::Asked;
 
-#[non_exhaustive]
 pub struct Patched {
     pub change: Ran,
     pub answer: Ran,

@@ -55,7 +55,6 @@ const MAX_DEPTH: usize = 50;
 const MAX_LAYERS: usize = 5_000;
 
 /// Marks the objects of a chart, which keep their namespace.
-#[doc(hidden)]
 pub const FROM_HELM: &str = "internal.config.kubernetes.io/helm-generated";
 /// Annotations that no result has.
 const REMOVED: [&str; 6] = [
@@ -103,7 +102,6 @@ const FIRST: &[&str] = &[
 const LAST: &[&str] = &["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"];
 
 /// An object of a build, and where it comes from.
-#[doc(hidden)]
 #[derive(Clone)]
 pub struct Kustomized {
     pub object: Value,
@@ -115,7 +113,6 @@ pub struct Kustomized {
 }
 
 /// Why a kustomization is not built.
-#[doc(hidden)]
 pub struct KustomizeError {
     pub message: String,
     /// False if the real kustomize may be able to build it.
@@ -205,7 +202,6 @@ pub fn kustomized(files: &dyn Files, folder: &str) -> Result<Vec<Value>, String>
 }
 
 /// The same with origins. `files` alone decides what may be read.
-#[doc(hidden)]
 pub fn kustomized_with_origins(files: &dyn Files, folder: &str) -> Result<Vec<Kustomized>, KustomizeError> {
     let built = Build::new(files, Reach::Anywhere).all(folder).map_err(|failure| KustomizeError {
         is_certain: matches!(failure, Failure::Unbuildable(_)),
@@ -222,7 +218,6 @@ pub fn kustomized_with_origins(files: &dyn Files, folder: &str) -> Result<Vec<Ku
 }
 
 /// Whether kustomize would fetch a path from another machine.
-#[doc(hidden)]
 pub fn is_remote_resource(entry: &str) -> bool {
     let first = entry.split('/').next().unwrap_or(entry).to_lowercase();
     first.contains(':')

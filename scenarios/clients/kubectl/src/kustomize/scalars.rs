@@ -78,7 +78,6 @@ pub(super) fn documents(text: &str) -> Result<Vec<Document>, Reason> {
 
 /// An error of the YAML parser without the anchor, the tagged value or the mapping that it quotes. A password without
 /// quotes may be read as any of them.
-#[doc(hidden)]
 pub fn remove_quoted_yaml(error: &str) -> String {
     let quoted = Regex::new(r" '[^']{2}.*'| `(?s:.*)`|: (map)?\[(?s:.*)").expect("it is valid");
     quoted.replace(error, "").into_owned()

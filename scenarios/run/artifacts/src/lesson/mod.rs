@@ -50,15 +50,12 @@ pub struct Lesson {
     /// Length of the run. [ns]
     pub end: u64,
     /// The other blocks that the run has not used, each with its place and the reason.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused: Vec<String>,
     /// If a course has changed the order of the run: one for what precedes the first heading, and one for each section.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub spans: Vec<Span>,
     /// If a course chooses pictures: the kind for what precedes the first heading, and for each section.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pictures: Vec<Option<String>>,
 }
@@ -137,19 +134,15 @@ pub struct Command {
     pub remarks: Vec<String>,
     pub expected: Vec<Expected>,
     /// Why it failed or was left out; a stored lesson does not have it.
-    #[doc(hidden)]
     #[serde(skip)]
     pub cause: Option<Box<Cause>>,
     /// A stored lesson does not have these either.
-    #[doc(hidden)]
     #[serde(skip)]
     pub details: Box<Details>,
 }
 
 /// What only a site needs to know about a command.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Details {
     /// The command as the page has it.
     pub written: String,
@@ -218,7 +211,6 @@ pub enum LessonError {
 }
 
 impl LessonError {
-    #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
             LessonError::NoTranscript(folder) => Diagnostic::new(format!("{} has no transcript.txt", folder.to_text()))
@@ -270,7 +262,6 @@ impl Lesson {
     }
 
     /// Gives each command of a page the cause of its failure, and the other fields that only a site needs.
-    #[doc(hidden)]
     pub fn add_causes(&mut self, run: &script::PageRun) {
         let mut causes = run.causes();
         for (number, command) in self.commands_mut().enumerate() {
@@ -282,7 +273,6 @@ impl Lesson {
         }
     }
 
-    #[doc(hidden)]
     pub fn commands_mut(&mut self) -> impl Iterator<Item = &mut Command> {
         let terminals =
             self.parts.iter_mut().filter_map(|it| if let Part::Terminal(it) = it { Some(it) } else { None });
@@ -310,7 +300,6 @@ impl Lesson {
     }
 
     /// A page that was not run, with the commands that its text mentions.
-    #[doc(hidden)]
     pub fn of_prose(text: &str, name: &str, file: &str) -> Lesson {
         let untyped = page::Page::parse(text).map(|page| of_page::untyped(&page, file)).unwrap_or_default();
         Lesson { untyped, ..Lesson::of_text(text, name) }

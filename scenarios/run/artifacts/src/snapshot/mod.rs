@@ -59,7 +59,6 @@ pub struct Snapshot {
     /// The states of the objects, which older versions compare; `None` if unknown.
     pub objects: Option<ObjectHistories>,
     /// `None` for a file of an older version.
-    #[doc(hidden)]
     pub steps: Option<Vec<Step>>,
 }
 
@@ -142,7 +141,6 @@ impl Snapshot {
     }
 
     /// Adds the outputs that the script reads and that `stored` has, so that they go on being compared.
-    #[doc(hidden)]
     pub fn keep_outputs_of(&mut self, stored: &Snapshot) {
         let Some(steps) = &mut self.steps else { return };
         match &stored.steps {

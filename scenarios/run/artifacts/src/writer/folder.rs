@@ -44,7 +44,6 @@ pub struct Written {
     /// Why files are missing, a sentence each.
     pub problems: Vec<String>,
     /// The panics among the causes of `problems`.
-    #[doc(hidden)]
     pub crashes: Vec<Crash>,
 }
 
@@ -96,7 +95,6 @@ impl Output {
     }
 
     /// Says that the command has not made all its files, so that no earlier one is removed.
-    #[doc(hidden)]
     pub fn keep_earlier(&mut self) {
         self.is_partial = true;
     }

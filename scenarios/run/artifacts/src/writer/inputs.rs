@@ -25,14 +25,6 @@ impl fmt::Display for Overwrites {
 
 impl std::error::Error for Overwrites {}
 
-/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
-#[cfg(not(clippy))]
-impl From<Overwrites> for String {
-    fn from(error: Overwrites) -> Self {
-        error.to_string()
-    }
-}
-
 /// Checks that `output` is none of the `inputs`, under any name.
 ///
 /// # Errors

@@ -38,19 +38,16 @@ use crate::manifest::{Manifest, Source};
 /// Why a file is not written.
 #[derive(Debug, thiserror::Error)]
 #[error("{}", self.diagnostic())]
-#[non_exhaustive]
 pub enum WriteError {
     #[error(transparent)]
     Input(#[from] Overwrites),
     Foreign(PathBuf),
     Exists(PathBuf),
     System(PathBuf, io::Error),
-    #[doc(hidden)]
     NotRemoved(PathBuf, io::Error),
 }
 
 impl WriteError {
-    #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
             WriteError::Input(error) => Diagnostic::new(error),
@@ -67,7 +64,6 @@ impl WriteError {
     }
 
     /// Whether wavetank has panicked while it made the content of the file.
-    #[doc(hidden)]
     pub fn is_crash(&self) -> bool {
         matches!(self, WriteError::System(_, why) if staging::crash_in(why).is_some())
     }
@@ -77,17 +73,8 @@ impl WriteError {
     }
 }
 
-/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
-#[cfg(not(clippy))]
-impl From<WriteError> for String {
-    fn from(error: WriteError) -> Self {
-        error.to_string()
-    }
-}
-
 /// Who may read a new file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Readers {
     /// Those of the user's other files.
     Usual,
@@ -113,7 +100,6 @@ pub fn update(path: &Path, content: impl AsRef<[u8]>) -> Result<(), WriteError> 
 }
 
 /// Removes an input, such as an obsolete snapshot. One that is gone already is no error.
-#[doc(hidden)]
 pub fn remove(path: &Path) -> Result<(), WriteError> {
     match fs::remove_file(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(WriteError::NotRemoved(path.to_owned(), error)),
@@ -122,7 +108,6 @@ pub fn remove(path: &Path) -> Result<(), WriteError> {
 }
 
 /// The files that `source` has written into a folder.
-#[doc(hidden)]
 pub fn written_in(folder: &Path, source: &Source) -> Vec<PathBuf> {
     let files = Manifest::read(folder, source.manifest).unwrap_or_default().files;
     files.iter().map(|entry| folder.join(&entry.name)).collect()

@@ -59,13 +59,11 @@ impl Place {
     }
 
     /// A copy of this place that also stores how to repeat the run.
-    #[doc(hidden)]
     pub fn with_recipe(&self, recipe: Option<Recipe>) -> Place {
         Place { recipe, ..self.clone() }
     }
 
     /// The place for the files of an interrupted command: a part does not replace an earlier whole.
-    #[doc(hidden)]
     pub fn for_interrupted(&self, source: &Source) -> Place {
         let folder = self.choose(source);
         if !folder.join(source.manifest).exists() {

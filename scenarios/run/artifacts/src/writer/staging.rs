@@ -20,7 +20,6 @@ const STAGING: &str = ".wavetank-";
 static OPENED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 /// Removes the files that are still being written, and ends the process before it can begin others.
-#[doc(hidden)]
 pub fn exit_without_unfinished_files(code: i32) -> ! {
     let opened = lock_opened();
     for path in opened.iter() {

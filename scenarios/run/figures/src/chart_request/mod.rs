@@ -12,10 +12,10 @@ use std::sync::Arc;
 use simulation::duration;
 use simulation::session::Session;
 use simulation::session::repeated_commands::complete_account;
+use trace_file::jsonl::PresentPod;
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::Record;
-use wavetank_engine::trace::jsonl::PresentPod;
 use wavetank_reports::account::{Account, KnownFaults};
 use wavetank_reports::canvas::{self, Scene};
 use wavetank_reports::drawing::figure::Figure;
@@ -126,25 +126,21 @@ pub trait Source {
         derived_account(self)
     }
     /// What the labels of faults in the records stand for; by default, the labels themselves are read.
-    #[doc(hidden)]
     fn known_faults(&self) -> KnownFaults {
         KnownFaults::default()
     }
 
     /// The versions of its objects, if they were kept.
-    #[doc(hidden)]
     fn object_history(&self) -> Result<Option<Arc<History>>, Unreadable> {
         Ok(None)
     }
 
     /// What [`read_chart_data`] gives, if the run has kept that for several figures.
-    #[doc(hidden)]
     fn find_chart_data(&self) -> Option<&ChartData> {
         None
     }
 
     /// What the kinds of chart know from all records, if the run has kept that for several figures.
-    #[doc(hidden)]
     fn find_known(&self) -> Option<&Known> {
         None
     }
@@ -154,7 +150,6 @@ pub trait Source {
 ///
 /// # Errors
 /// If the records cannot be read.
-#[doc(hidden)]
 pub fn derived_account(run: &(impl Source + ?Sized)) -> Result<Account, String> {
     let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
     let mut builder = AccountBuilder::new(run.setup(), run.zero(), end);
@@ -213,24 +208,14 @@ impl Source for Session {
 pub struct Unreadable(String);
 
 impl Unreadable {
-    #[doc(hidden)]
     pub fn new(why: String) -> Unreadable {
         Unreadable(why)
     }
 }
 
-#[doc(hidden)]
 impl From<Unreadable> for ChartError {
     fn from(error: Unreadable) -> ChartError {
         ChartError::Run(error.0)
-    }
-}
-
-/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
-#[cfg(not(clippy))]
-impl From<Unreadable> for String {
-    fn from(error: Unreadable) -> String {
-        error.0
     }
 }
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use trace_file::jsonl::PresentPod;
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::Record;
-use wavetank_engine::trace::jsonl::PresentPod;
 use wavetank_reports::account::{Account, KnownFaults};
 use wavetank_reports::drawing::{ChartData, Observer};
 use wavetank_reports::history::History;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use simulation::session::Session;
+use trace_file::packed::{Sort, Wanted};
 use wavetank_engine::trace::What;
-use wavetank_engine::trace::packed::{Sort, Wanted};
 use wavetank_reports::from_trace::replicas::hue_of_scaled;
 use wavetank_reports::series::{Hue, Line, Panel, Point, Unit};
 

@@ -27,7 +27,6 @@ const REVIEW: &str = "review this change yourself, and accept it in wavetank.tom
 
 /// Both sides of a change with their hooks, in the order in which they are applied.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Prepared {
     pub base: Vec<Value>,
     pub change: Vec<Value>,

@@ -12,7 +12,6 @@ use super::{Options, Stage, stage};
 use crate::definitions::is_routing;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Dropped {
     /// `shop:verticalpodautoscaler/web`
     pub object: String,

@@ -70,7 +70,6 @@ pub struct Options {
 
 /// An object that nothing in the simulated cluster acts on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Inert {
     pub kind: String,
     pub namespace: String,

@@ -109,7 +109,6 @@ impl Folder {
     }
 
     /// Reads a saved web page, which is public, as it is. Copies have it in the folder `within`.
-    #[doc(hidden)]
     pub fn web_page(&self, path: &Path, within: &str, limit: u64) -> Result<Vec<u8>, Refusal> {
         let (real, _) = self.locate(path)?;
         let content = self.files.content(&real, limit)?;
@@ -118,7 +117,6 @@ impl Folder {
     }
 
     /// Reads a file of the repository that a command names by its URL. Copies also have it at the path `copy`.
-    #[doc(hidden)]
     pub fn file_for_url(&self, path: &Path, copy: &Path, limit: u64) -> Result<Vec<u8>, Refusal> {
         let (real, _) = self.locate(path)?;
         let content = self.without_secrets(path, &real, limit)?;
@@ -269,7 +267,6 @@ impl Folder {
     }
 
     /// From now on these files and folders of a saved cluster are read without the values of Secrets.
-    #[doc(hidden)]
     pub fn hide_secrets_of<'a>(&mut self, names: impl Iterator<Item = &'a str>) {
         let names: Vec<PathBuf> = names.map(PathBuf::from).collect();
         if !names.is_empty() {

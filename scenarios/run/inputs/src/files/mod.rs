@@ -53,7 +53,6 @@ pub struct UserFiles {
     records: Vec<InputRecord>,
     recorder: Option<Arc<Recorder>>,
     controllers: Option<Arc<Permit>>,
-    #[doc(hidden)]
     pub lacks_hidden_files: bool,
 }
 
@@ -78,48 +77,40 @@ impl UserFiles {
     }
 
     /// The same files; what is read through them is also added to `record`.
-    #[doc(hidden)]
     pub fn recorded_in(mut self, record: &InputRecord) -> Self {
         self.records.push(record.clone());
         self
     }
 
     /// The same files, for a run that may start the recorder's programs.
-    #[doc(hidden)]
     pub fn with_recorder(self, recorder: Arc<Recorder>) -> Self {
         UserFiles { recorder: Some(recorder), ..self }
     }
 
     /// The same files, for a run that may start real controllers.
-    #[doc(hidden)]
     pub fn with_controllers(self, permit: Permit) -> Self {
         UserFiles { controllers: Some(permit.into()), ..self }
     }
 
-    #[doc(hidden)]
     pub fn controllers(&self) -> Option<&Arc<Permit>> {
         self.controllers.as_ref()
     }
 
     /// Marks the files as a copy from which the hidden ones were left out, as in a live site.
-    #[doc(hidden)]
     pub fn lacking_hidden_files(self) -> Self {
         UserFiles { lacks_hidden_files: true, ..self }
     }
 
-    #[doc(hidden)]
     pub fn recorder(&self) -> Option<&Arc<Recorder>> {
         self.recorder.as_ref()
     }
 
     /// The same files, for a look at one that is no input.
-    #[doc(hidden)]
     pub fn unrecorded(&self) -> Self {
         UserFiles { records: Vec::new(), ..self.clone() }
     }
 
     /// Records an input of the command, also one that it streams or reads later.
-    #[doc(hidden)]
     pub fn record_argument(&self, path: &Path) {
         let real = self.resolved(path);
         self.record(&real, &real, Role::Argument);
@@ -224,7 +215,6 @@ impl UserFiles {
 }
 
 /// Gives a shell script LF again. Git on Windows checks it out with line ends that its author has not written.
-#[doc(hidden)]
 pub fn restore_line_ends(name: &str, content: Vec<u8>) -> Vec<u8> {
     let is_script = name.ends_with(".sh") || name.ends_with(".env") || content.starts_with(b"#!");
     if !is_script {

@@ -19,7 +19,6 @@ struct Overlay {
 
 impl UserFiles {
     /// The same files, but with these texts. Each path is absolute, has no links, and is in a folder that exists.
-    #[doc(hidden)]
     pub fn with_texts(&self, texts: BTreeMap<PathBuf, String>) -> UserFiles {
         UserFiles { disk: Arc::new(Overlay { below: self.disk.clone(), texts }), ..self.clone() }
     }

@@ -12,13 +12,11 @@ pub const PROJECT_FILE: &str = "wavetank.toml";
 
 impl UserFiles {
     /// The nearest folder with a project file, from `folder` upwards, without symlinks.
-    #[doc(hidden)]
     pub fn project_root(&self, folder: &Path) -> Option<PathBuf> {
         self.nearest_project(folder).filter(|root| self.why_no_project(root, folder).is_none())
     }
 
     /// A warning if the nearest project file does not count.
-    #[doc(hidden)]
     pub fn ignored_project(&self, folder: &Path) -> Option<String> {
         let root = self.nearest_project(folder)?;
         let why = self.why_no_project(&root, folder)?;
@@ -32,7 +30,6 @@ impl UserFiles {
     }
 
     /// Why a project file in `root` does not count for `folder`, if it does not.
-    #[doc(hidden)]
     pub fn why_no_project(&self, root: &Path, folder: &Path) -> Option<&'static str> {
         if self.disk.is_shared(root) {
             return Some("any user can put files there");

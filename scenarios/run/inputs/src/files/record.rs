@@ -24,7 +24,6 @@ pub struct Input {
 /// As what a file was read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Role {
     /// By the command itself: the script, a font, a stored run. It is not copied.
     Argument,
@@ -39,7 +38,6 @@ pub enum Role {
     /// In place of a URL.
     WebPage,
     /// The second path of a file that was read by its URL. A copy has no repository, so it needs the file in `_urls`.
-    #[doc(hidden)]
     Published,
 }
 

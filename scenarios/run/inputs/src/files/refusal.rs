@@ -75,11 +75,3 @@ impl From<io::Error> for Refusal {
         }
     }
 }
-
-/// Released, so it stays for users. Clippy does not see it, so the lints fail if this project uses it.
-#[cfg(not(clippy))]
-impl From<Refusal> for String {
-    fn from(refusal: Refusal) -> Self {
-        refusal.to_string()
-    }
-}

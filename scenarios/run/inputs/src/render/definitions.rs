@@ -25,7 +25,6 @@ const DEFINITION: &str = "CustomResourceDefinition";
 
 /// A custom resource that is new or changed.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct CustomResource {
     pub object: Object,
     /// The manifests of this name before the change. Several clusters may have one each.

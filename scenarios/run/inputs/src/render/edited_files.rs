@@ -12,7 +12,6 @@ use super::tree::{Tree, relative};
 use crate::files::outputs;
 
 /// Each pair has the file before and after the change.
-#[non_exhaustive]
 pub struct EditedFile {
     /// From the working directory.
     pub paths: [PathBuf; 2],

@@ -32,7 +32,6 @@ pub(super) struct Unit {
 
 /// An environment, or a unit, before and after a change.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Compared {
     pub name: String,
     pub before: Rendered,

@@ -8,7 +8,6 @@ use host_files::program::ProgramError;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.diagnostic())]
-#[non_exhaustive]
 pub enum RenderError {
     Unreadable {
         path: PathBuf,

@@ -13,7 +13,6 @@ use crate::files::{PROJECT_FILE, Role, without_dots};
 
 /// They hold for each chart that no object of Flux or Argo CD installs.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Options {
     /// Files, as for `helm --values`.
     pub values: Vec<PathBuf>,
@@ -24,7 +23,6 @@ pub struct Options {
     /// Of releases, and of all objects that have none.
     pub namespace: Option<String>,
     /// Whether the chart's own tests, which `helm test` runs, are rendered too.
-    #[doc(hidden)]
     pub has_tests: bool,
     /// For a change: the releases of the cluster to which it is applied.
     pub installed: InstalledReleases,
@@ -32,10 +30,8 @@ pub struct Options {
     /// result, and no error.
     pub changed_cluster: Option<Arc<Rendered>>,
     /// For a comparison: whether the cluster is made from the base, which then needs the units of all namespaces.
-    #[doc(hidden)]
     pub is_base_the_cluster: bool,
     /// For a comparison: whether the unchanged charts of a large collection are rendered too.
-    #[doc(hidden)]
     pub renders_every_chart: bool,
 }
 

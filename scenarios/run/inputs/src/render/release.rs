@@ -19,7 +19,6 @@ const UNKNOWN_REVISION: u32 = 10_000;
 /// A release of Helm, a Kustomization or HelmRelease of Flux, or an Application of Argo CD.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Release {
     /// `shop/web`, or `Application argocd/web`. Empty for manifests whose tool is not known.
     pub name: String,

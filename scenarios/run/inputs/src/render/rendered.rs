@@ -31,7 +31,6 @@ const REQUIRED: [&str; 3] = ["/apiVersion", "/kind", "/metadata/name"];
 pub const MAX_REPLICAS: u64 = 20_000;
 
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Rendered {
     pub objects: Vec<Object>,
     pub unrendered: Vec<Unrendered>,
@@ -40,7 +39,6 @@ pub struct Rendered {
     /// What was assumed.
     pub notes: Vec<String>,
     /// The one of `notes` that names the units of other namespaces which the cluster of a change gets.
-    #[doc(hidden)]
     pub note_on_others: Option<String>,
     /// After a change: the files that differ from those of its base.
     pub edited_files: Vec<Arc<EditedFile>>,
@@ -58,7 +56,6 @@ pub struct Rendered {
 }
 
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Object {
     pub value: Value,
     pub origin: Origin,
@@ -72,7 +69,6 @@ pub struct Object {
 
 /// Where an object comes from. Paths are relative to the working directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Origin {
     /// For a chart, the template.
     pub file: PathBuf,
@@ -83,10 +79,8 @@ pub struct Origin {
     /// Where a remedy belongs: the manifest, the outermost kustomization, or the last file with values.
     pub remedy_file: PathBuf,
     /// The dependency of a chart that has the template, as the key of its values: `db`, or `db.metrics` if nested.
-    #[doc(hidden)]
     pub dependency: Option<String>,
     /// Whether the template is no file of the chart's folder, so that `file` is only what installs it.
-    #[doc(hidden)]
     pub is_packed: bool,
     /// The name by which a patch in that kustomization selects the object: the name before the kustomization adds its
     /// prefix. Likewise, `patch_namespace` is the namespace before the kustomization sets its own.
@@ -101,7 +95,6 @@ pub struct Origin {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Tool {
     Plain,
     Kustomize,
@@ -109,14 +102,12 @@ pub enum Tool {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Delivery {
     Flux,
     ArgoCd,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Unrendered {
     /// A kind and a name: `HelmRelease apps/redis`, `Chart charts/web`.
     pub what: String,

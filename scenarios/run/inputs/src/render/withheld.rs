@@ -12,7 +12,6 @@ use diagnostics::PathText;
 /// Each message, with the last work that has failed with it. Like standard error, this belongs to the process.
 static MESSAGES: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 
-#[doc(hidden)]
 pub struct WithheldMessage {
     /// `helm for charts/web`
     pub source: String,
@@ -20,7 +19,6 @@ pub struct WithheldMessage {
 }
 
 /// The messages since the last call.
-#[doc(hidden)]
 pub fn take_withheld_messages() -> Vec<WithheldMessage> {
     let messages = std::mem::take(&mut *MESSAGES.lock().unwrap_or_else(PoisonError::into_inner));
     messages.into_iter().map(|(text, source)| WithheldMessage { source, text }).collect()

@@ -9,7 +9,6 @@
 mod counter;
 mod error;
 mod heading;
-#[doc(hidden)]
 pub mod jobs;
 mod layout;
 mod prometheus;

@@ -32,7 +32,6 @@ const LENGTHS: [(&str, i64); 8] = [
 
 /// What a time is that is a plain number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum TimeUnit {
     /// A multiple of this length. [ns]
     Length(i64),

@@ -4,7 +4,6 @@ use super::{Assumption, filled, quoted};
 
 /// A decision that a lesson leaves to its reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum LessonAssumption {
     NodeName,
     FileContent,

@@ -60,7 +60,6 @@ impl Assumption {
     }
 
     /// Whether it is noted once at the start, and holds for every later answer.
-    #[doc(hidden)]
     pub fn is_lasting(&self) -> bool {
         [
             AssumptionKind::OperatorField,
@@ -95,7 +94,6 @@ impl From<AssumptionReport> for Assumption {
 
 impl Assumption {
     /// The assumption for an object of the manifests that has no effect in a derived cluster.
-    #[doc(hidden)]
     pub fn of_dropped(dropped: Dropped) -> Assumption {
         let Dropped { object, cause, .. } = dropped;
         let assumed = match cause {
@@ -116,7 +114,6 @@ impl Assumption {
     }
 
     /// One for the kind of a written object, if it is only stored, and one for each field without effect.
-    #[doc(hidden)]
     pub fn of_manifest(written: &Ignored) -> impl Iterator<Item = Assumption> {
         let Ignored { resource, object, fields, missing } = written;
         let whole = (!missing.is_empty()).then_some("");

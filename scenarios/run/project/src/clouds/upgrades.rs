@@ -4,7 +4,6 @@ use wavetank_engine::autoscaler::karpenter::{DO_NOT_DISRUPT, POOL_LABELS};
 use wavetank_engine::objects::Labels;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Upgrade {
     /// The word for `--cloud`.
     pub name: &'static str,

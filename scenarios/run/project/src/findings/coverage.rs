@@ -11,14 +11,12 @@ use super::{FindingName, Level, Subject};
 use crate::number::counted;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Coverage {
     /// Number of workloads that ran, or have a finding.
     pub judged: usize,
     /// First those that fail a gate.
     pub not_judged: Vec<Unjudged>,
     /// Number of further workloads that were not simulated, because a change cannot affect them.
-    #[doc(hidden)]
     #[serde(skip_serializing_if = "is_zero")]
     pub unaffected: usize,
 }
@@ -30,14 +28,12 @@ fn is_zero(count: &usize) -> bool {
 /// A workload that never ran, or an object that nothing here acts on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Unjudged {
     pub who: Subject,
     pub why: String,
     /// What the user can do so that it is judged.
     #[serde(default)]
     pub add: String,
-    #[doc(hidden)]
     #[serde(default)]
     pub cause: GapCause,
     /// Whether it is known to stand for pods.
@@ -54,7 +50,6 @@ pub struct Unjudged {
 /// Whose fault it is that something is not judged. An error that a change brings is a finding instead.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum GapCause {
     /// wavetank lacks an input, or cannot do what the real tool does.
     #[default]
@@ -67,7 +62,6 @@ pub enum GapCause {
 
 impl Coverage {
     /// An object that is listed twice is changed if either entry says so.
-    #[doc(hidden)]
     pub fn new(judged: usize, all: impl IntoIterator<Item = Unjudged>) -> Self {
         let mut distinct = BTreeMap::new();
         for one in all {
@@ -100,7 +94,6 @@ impl Coverage {
     }
 
     /// Whether nothing is known about any workload.
-    #[doc(hidden)]
     pub fn is_blank(&self) -> bool {
         self.judged + self.unaffected == 0
     }
@@ -115,7 +108,6 @@ impl Coverage {
     }
 
     /// Whether something is not judged because of an error in the files, and the team has not accepted that.
-    #[doc(hidden)]
     pub fn has_open_error(&self) -> bool {
         self.not_judged.iter().any(|one| one.cause == GapCause::Error && one.accepted.is_none())
     }
@@ -156,20 +148,17 @@ impl Unjudged {
         }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn caused_by(self, cause: GapCause) -> Self {
         Unjudged { cause, ..self }
     }
 
     /// Equal for those that differ only in their object.
-    #[doc(hidden)]
     pub fn rank(&self) -> (&Option<String>, bool, bool, &str, &str) {
         (&self.accepted, !self.is_changed, !self.is_workload, &self.why, &self.add)
     }
 }
 
-#[doc(hidden)]
 impl From<&Inert> for Unjudged {
     fn from(inert: &Inert) -> Self {
         let who = Subject { kind: inert.kind.clone(), namespace: inert.namespace.clone(), name: inert.name.clone() };

@@ -67,7 +67,6 @@ impl FromStr for Level {
 
 /// One kind of harm to one workload.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct Finding {
     pub name: FindingName,
     pub level: Level,
@@ -102,7 +101,6 @@ pub struct Finding {
 
 /// The requests that fail in the time of a finding, at the port and the entrance that lose the most.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct LostRequests {
     /// The average part of the requests that fails. It is 100 only if all of them do. [%]
     pub percent: u8,
@@ -115,21 +113,17 @@ pub struct LostRequests {
     /// Whether the loss rests on an assumption about how a program starts or stops, which the user has not described.
     pub is_assumed: bool,
     /// The percentage and the seconds of the workload's losses for all causes together.
-    #[doc(hidden)]
     #[serde(skip)]
     pub of_all_causes: (u8, f64),
     /// The part of that time in which all requests fail. [s]
-    #[doc(hidden)]
     #[serde(skip)]
     pub down_of_all_causes: f64,
-    #[doc(hidden)]
     #[serde(skip)]
     pub service: Subject,
 }
 
 /// The pods that a service needs, and those that it had at the lowest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Needed {
     pub pods: i64,
     pub available: i64,
@@ -137,7 +131,6 @@ pub struct Needed {
 }
 
 impl Needed {
-    #[doc(hidden)]
     pub fn new(pods: i64, available: i64, by: NeededBy) -> Self {
         Needed { pods, available, by }
     }
@@ -145,7 +138,6 @@ impl Needed {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum NeededBy {
     Quorum,
     /// By the team, or by the description of an operator.
@@ -157,7 +149,6 @@ pub enum NeededBy {
 /// Ranks the findings of one level.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Importance {
     Low,
     #[default]
@@ -232,7 +223,6 @@ pub enum Effect {
 
 impl Effect {
     /// Whether it is about applying a change, and not about the pods of a workload.
-    #[doc(hidden)]
     pub fn is_objection(&self) -> bool {
         use Effect::{DataDeleted, HookFailed, NoTarget, NotBuilt, Refused, ReleaseStuck, UnknownField, UnmetNeed};
         matches!(
@@ -261,7 +251,6 @@ impl Effect {
 
 impl Finding {
     /// One that holds at the end and has no duration. The verdict names it, once it is complete.
-    #[doc(hidden)]
     pub fn lasting(who: &Subject, effect: Effect, reasons: Vec<Reason>) -> Self {
         Finding {
             name: FindingName::PodsMissing,
@@ -299,31 +288,26 @@ impl Finding {
     }
 
     /// Whether it is a loss of requests that no manifest can prevent.
-    #[doc(hidden)]
     pub fn is_unavoidable(&self) -> bool {
         self.requests.as_ref().is_some_and(|requests| requests.is_unavoidable)
     }
 
     /// Whether requests are lost for a while because of how the pods start or stop, as in each of their rollouts.
-    #[doc(hidden)]
     pub fn has_gap(&self) -> bool {
         self.level == Level::Degraded && self.reasons.iter().any(|why| matches!(why, Reason::NotListening { .. }))
     }
 
     /// Whether such a gap exists only if a program starts or stops as wavetank assumes.
-    #[doc(hidden)]
     pub fn rests_on_assumed_program(&self) -> bool {
         self.has_gap() && self.requests.as_ref().is_some_and(|requests| requests.is_assumed)
     }
 
     /// Whether pods of a store have taken their data with them.
-    #[doc(hidden)]
     pub fn loses_data(&self) -> bool {
         matches!(self.effect, Effect::DataLost { .. })
     }
 
     /// Whether requests go to pods that do not answer them.
-    #[doc(hidden)]
     pub fn loses_requests(&self) -> bool {
         matches!(self.effect, Effect::LosesRequests { .. })
     }

@@ -9,7 +9,6 @@ macro_rules! names {
     ($($variant:ident $name:literal $meaning:literal,)*) => {
         /// The cause of a finding, in a word that is the same for all workloads, nodes and seeds.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        #[non_exhaustive]
         pub enum FindingName {
             $(#[doc = $meaning] $variant,)*
         }
@@ -88,7 +87,6 @@ names! {
 }
 
 impl FindingName {
-    #[doc(hidden)]
     pub fn of(finding: &Finding) -> Self {
         let of_need = finding.needed.as_ref().map(|needed| match needed.by {
             NeededBy::Quorum => Self::QuorumLost,
@@ -160,7 +158,6 @@ impl FindingName {
         }
     }
 
-    #[doc(hidden)]
     pub fn of_gap(gap: &Gap) -> Self {
         match gap {
             Gap::BeforeRegistration { .. } => Self::ReadyBeforeBalancer,
@@ -169,7 +166,6 @@ impl FindingName {
         }
     }
 
-    #[doc(hidden)]
     pub fn of_loss(cause: LossCause) -> Self {
         match cause {
             LossCause::NodeDown => Self::LostNodeGetsRequests,

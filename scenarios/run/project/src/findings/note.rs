@@ -8,7 +8,6 @@ use super::{FindingName, Subject};
 
 /// One line about a change. It never fails a gate.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[non_exhaustive]
 pub struct Note {
     pub kind: NoteKind,
     pub who: Subject,
@@ -16,17 +15,14 @@ pub struct Note {
     pub text: String,
     /// All edited fields that are not simulated. The text names only the first few.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub fields: Vec<String>,
     /// For a protection: the findings that it prevents.
     #[serde(skip)]
-    #[doc(hidden)]
     pub prevents: &'static [FindingName],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum NoteKind {
     /// The change removes or weakens a protection, such as a probe or a disruption budget.
     Protection,
@@ -37,17 +33,14 @@ pub enum NoteKind {
 }
 
 impl Note {
-    #[doc(hidden)]
     pub fn about_assumption(who: &Subject, text: String) -> Self {
         Note { kind: NoteKind::Assumed, who: who.clone(), text, fields: Vec::new(), prevents: &[] }
     }
 
-    #[doc(hidden)]
     pub fn about_protection(who: &Subject, text: String, prevents: &'static [FindingName]) -> Self {
         Note { kind: NoteKind::Protection, who: who.clone(), text, fields: Vec::new(), prevents }
     }
 
-    #[doc(hidden)]
     pub fn about_unsimulated(who: &Subject, text: String) -> Self {
         Note { kind: NoteKind::NotSimulated, who: who.clone(), text, fields: Vec::new(), prevents: &[] }
     }

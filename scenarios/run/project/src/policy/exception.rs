@@ -11,7 +11,6 @@ use crate::findings::coverage::Unjudged;
 use crate::findings::{Effect, Finding, FindingName, Level};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Exception {
     /// `shop:deployment/*`
     pub object: String,
@@ -30,7 +29,6 @@ pub struct Exception {
 /// What led to a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum During {
     Drain,
     Loss,
@@ -44,7 +42,6 @@ impl Exception {
     }
 
     /// Whether a report should point out that it matches nothing. One for files matches only if a change edits them.
-    #[doc(hidden)]
     pub fn is_idle(&self) -> bool {
         !self.is_used && !self.object.starts_with("file/")
     }
@@ -72,13 +69,11 @@ impl Exception {
         format!("[[accept]]\n{}", String::from_iter(keys.into_iter().filter_map(line)))
     }
 
-    #[doc(hidden)]
     pub fn scope(&self) -> (&str, Option<FindingName>, Option<Level>, Option<During>) {
         (&self.object, self.finding, self.level, self.during)
     }
 
     /// Whether it accepts such a finding about one of its objects.
-    #[doc(hidden)]
     pub fn covers(&self, finding: &Finding) -> bool {
         // Each of the later names says no more than an earlier one, which teams may have accepted already.
         let earlier = match finding.name {

@@ -24,13 +24,10 @@ const ANNOTATIONS: [&str; 5] = ["importance", "needs", "tolerates", "scalable", 
 
 /// What a project's file states.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Policy {
     /// Later ones win, key by key.
-    #[doc(hidden)]
     pub rules: Vec<Rule>,
     pub exceptions: Vec<Exception>,
-    #[doc(hidden)]
     pub load_balancers: Vec<LoadBalancer>,
 }
 
@@ -106,26 +103,22 @@ impl Policy {
     }
 
     /// Whether it states anything that changes what pods do, or which of them get requests.
-    #[doc(hidden)]
     pub fn has_timings(&self) -> bool {
         let mut all = self.rules.iter().map(|rule| rule.stated);
         all.any(|stated| stated.listens_after.is_some() || stated.drains.is_some() || stated.routing_lag.is_some())
     }
 
     /// What the file states about an object with any of these [names](pattern::name).
-    #[doc(hidden)]
     pub fn stated(&self, names: &[String]) -> Stated {
         self.select_rules(names).fold(Stated::default(), |earlier, rule| rule.stated.or(earlier))
     }
 
     /// The addresses that such an object is stated to call.
-    #[doc(hidden)]
     pub fn list_calls(&self, names: &[String]) -> Vec<Address> {
         self.select_rules(names).flat_map(|rule| rule.calls.iter().cloned()).collect()
     }
 
     /// The policy for a cluster that lacks some objects, so that their entries are not reported as matching nothing.
-    #[doc(hidden)]
     pub fn without_objects(&self, left_out: &[String], kept: &[String]) -> Policy {
         let matches = |pattern: &str, names: &[String]| names.iter().any(|name| pattern::matches(pattern, name));
         let mut policy = self.clone();

@@ -10,7 +10,6 @@ use crate::policy::Exception;
 
 impl ProjectFile {
     /// The path of the file, and its text with these exceptions too.
-    #[doc(hidden)]
     pub fn with_exceptions(&self, exceptions: &[Exception]) -> Result<(PathBuf, String), ProjectError> {
         let unreadable = |why: String| self.error(None, Cause::Unreadable(why));
         let (path, bytes) = if self.root.files.has(&self.path()) {

@@ -100,7 +100,6 @@ impl ProjectFile {
     }
 
     /// Reads the cluster of `from`, with no more rights than a script in the project has.
-    #[doc(hidden)]
     pub fn rendered_cluster(&self, options: &render::Options) -> Result<render::Rendered, ProjectError> {
         let with_line = |why: Diagnostic| self.wrong_value("from", &why);
         for name in from(&self.cluster) {
@@ -110,7 +109,6 @@ impl ProjectFile {
     }
 
     /// Whether one of [`Self::saved_paths`] would gain no rights on the command line, where a chart starts helm.
-    #[doc(hidden)]
     pub fn is_like_named(&self, path: &std::path::Path) -> bool {
         let files = &self.root.files;
         !files.has(path) || self.root.reaches(&files.resolved(path)) && !render::is_chart(files, path)

@@ -164,29 +164,24 @@ impl CourseRule {
 
 impl ProjectFile {
     /// In the order of the file, after one for the keys of `[course]` itself.
-    #[doc(hidden)]
     pub fn course_rules(&self) -> &[CourseRule] {
         &self.course_rules
     }
 
-    #[doc(hidden)]
     pub fn has_course(&self) -> bool {
         self.document.values.contains_key("course")
     }
 
-    #[doc(hidden)]
     pub fn course_title(&self) -> Option<&str> {
         self.document.values.get("course")?.get("title")?.as_str()
     }
 
     /// The project's folder, with the rights of its file.
-    #[doc(hidden)]
     pub fn course_folder(&self) -> &Folder {
         &self.root
     }
 
     /// The files and folders that `chapters` names, each once, by their paths from the working directory.
-    #[doc(hidden)]
     pub fn chapters(&self) -> Result<Vec<PathBuf>, ProjectError> {
         let mut chapters = Vec::new();
         let mut seen = BTreeSet::new();
@@ -202,7 +197,6 @@ impl ProjectFile {
     }
 
     /// An error or warning about a rule.
-    #[doc(hidden)]
     pub fn about_rule(&self, rule: &CourseRule, problem: Diagnostic) -> ProjectError {
         self.error(Some(rule.line), Cause::of_value(problem))
     }

@@ -9,7 +9,6 @@ use super::keys::VERSION;
 
 /// An error in a project file, with its place.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProjectError {
     pub file: PathBuf,
     /// From 1; `None` if it is about the whole file.
@@ -19,7 +18,6 @@ pub struct ProjectError {
 
 /// It prints without its hint.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Cause {
     #[error("cannot read the project file: {0}")]
     Unreadable(String),

@@ -99,7 +99,6 @@ impl ProjectFile {
     }
 
     /// `not_judged` of `[check]`.
-    #[doc(hidden)]
     pub fn warns_of_not_judged(&self) -> Result<bool, ProjectError> {
         const KEY: &str = "check.not_judged";
         match self.document.values.get("check").and_then(|table| table["not_judged"].as_str()) {

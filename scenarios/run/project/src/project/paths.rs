@@ -32,7 +32,6 @@ impl ProjectFile {
 
     /// A folder in the working directory that a command writes unless the user names another. A pull request may have
     /// put a symlink there.
-    #[doc(hidden)]
     pub fn default_folder(&self, name: &str) -> Result<PathBuf, ProjectError> {
         let to_error =
             |symlink: PathBuf| ProjectError { file: name.into(), line: None, cause: Cause::Symlink(symlink) };

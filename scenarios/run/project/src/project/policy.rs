@@ -9,7 +9,6 @@ use crate::policy::load_balancer::LoadBalancer;
 use crate::policy::{Exception, Policy, PolicyError, Rule};
 
 impl ProjectFile {
-    #[doc(hidden)]
     pub fn policy(&self) -> &Policy {
         &self.policy
     }

@@ -8,7 +8,6 @@ use crate::web::is_repository;
 const KEY: &str = "repository";
 
 impl ProjectFile {
-    #[doc(hidden)]
     pub fn repository_urls(&self) -> Vec<&str> {
         self.repository_values().iter().filter_map(Value::as_str).collect()
     }

@@ -9,7 +9,6 @@ use super::{Cause, ProjectError, ProjectFile};
 
 impl ProjectFile {
     /// The tests of the project, by their paths from the working directory.
-    #[doc(hidden)]
     pub fn test_paths(&self) -> Result<Vec<PathBuf>, ProjectError> {
         let Some(value) = self.test_value("paths") else { return Ok(Vec::new()) };
         let names = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
@@ -23,7 +22,6 @@ impl ProjectFile {
     }
 
     /// Reads a text with the parser of the flag that has the same name.
-    #[doc(hidden)]
     pub fn test_setting<T, E: Display>(
         &self,
         key: &str,
@@ -33,7 +31,6 @@ impl ProjectFile {
         text.map(parse).transpose().map_err(|why| self.test_error(key, &why))
     }
 
-    #[doc(hidden)]
     pub fn has_strict_tests(&self) -> bool {
         self.test_value("strict") == Some(&Value::Bool(true))
     }

@@ -16,7 +16,6 @@ const MAX_FONT: u64 = 64 << 20;
 
 impl ProjectFile {
     /// `further` supplies the letters that its typeface lacks.
-    #[doc(hidden)]
     pub fn theme(&self, further: Fonts) -> Result<Theme, ProjectError> {
         let mut style = Style::default();
         style.colors = self.palette("colors")?;

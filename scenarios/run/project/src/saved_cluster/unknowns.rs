@@ -103,21 +103,6 @@ pub fn left_out_kinds(report: &CommandReport) -> Option<String> {
     line(kinds.into_iter(), without_definition).filter(|_| report.has_accepted_request)
 }
 
-/// The line about custom resources without a definition, from the output of `kubectl apply`.
-#[deprecated(note = "it depends on kubectl's wording; `Ran::left_out` has the same line")]
-pub fn undefined_kinds(output: &str) -> Option<String> {
-    let kind = |error: &str| {
-        let (kind, version) = error.split_once("no matches for kind \"")?.1.split_once("\" in version \"")?;
-        import::is_custom_group(version.split_once('/')?.0).then(|| kind.to_owned())
-    };
-    let is_applied = |line: &str| [" created", " configured", " unchanged"].iter().any(|end| line.ends_with(end));
-    let is_remark = |line: &str| line.is_empty() || line.starts_with("Warning: ") || line.starts_with("ensure CRDs");
-    let errors = output.lines().filter(|line| !is_applied(line) && !is_remark(line));
-    let kinds: Vec<String> = errors.map(kind).collect::<Option<_>>()?;
-    // A change of nothing but these has no answer.
-    line(kinds.into_iter(), without_definition).filter(|_| output.lines().any(is_applied))
-}
-
 fn without_definition(kinds: String) -> String {
     format!(
         "manifests of {kinds} are left out, because the files do not have their CustomResourceDefinition; {}",
@@ -170,7 +155,6 @@ pub fn may_lack_budgets(saved: &Saved) -> bool {
 }
 
 /// The line of [`unknowns`] about a cluster without disruption budgets.
-#[doc(hidden)]
 pub fn describe_missing_budgets(saved: &Saved) -> Option<String> {
     let remedy = if is_thorough(saved) { String::new() } else { format!("; {}", save("pdb")) };
     (!is_saved(saved, "PodDisruptionBudget"))

@@ -3,7 +3,6 @@
 use diagnostics::Diagnostic;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 #[error("{}", self.diagnostic())]
 pub enum SettingError {
     UnknownComponent {
@@ -70,7 +69,6 @@ impl SettingError {
     }
 
     /// For the log of a component that does not start.
-    #[doc(hidden)]
     pub fn to_log_line(&self) -> String {
         self.diagnostic().to_line()
     }

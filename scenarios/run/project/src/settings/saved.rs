@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use import::Saved;
 use serde_json::Value;
 use wavetank_engine::assumption::{AssumptionKind, AssumptionReport};
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::setup::Setup;
 
 use super::edited::Written;

@@ -2,12 +2,12 @@
 
 use diagnostics::Diagnostic;
 use serde_json::{Map, Value};
-use wavetank_engine::apiserver::request::ListOptions;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::quantity::Quantity;
 use wavetank_engine::objects::{Key as ObjectKey, Kind};
 use wavetank_engine::protocol::api_clients::ApiClientsSpec;
 use wavetank_engine::protocol::capacity::ApiServerSize;
+use wavetank_engine::protocol::request::ListOptions;
 
 use super::keys::{Key, key};
 use super::{flag, known, number, quantity, quantity_bytes, text, time};

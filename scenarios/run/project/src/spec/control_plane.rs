@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 use wavetank_engine::apiserver::validation::names;
 use wavetank_engine::objects::Name;
 use wavetank_engine::process::Process;
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::scheduler::framework::Ties;
 use wavetank_engine::setup::{MAX_REPLICAS, SchedulerSpec, Setup};
 

@@ -15,7 +15,6 @@ const KEYS: &[Key] = &[
 ];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct DrainSpec {
     /// `None`: for as long as it makes progress.
     pub timeout: Option<Nanos>,
@@ -24,7 +23,6 @@ pub struct DrainSpec {
     /// The annotation with which pods and nodes refuse to be drained.
     pub protected_by: Option<String>,
     /// If given, only the pods that have this label are evicted.
-    #[doc(hidden)]
     pub only_label: Option<&'static str>,
 }
 

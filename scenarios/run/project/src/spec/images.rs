@@ -52,7 +52,6 @@ pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, Diagnostic>
 }
 
 /// The map of images in a file or a YAML text; `None` for other values, and if it cannot be read.
-#[doc(hidden)]
 pub fn in_text(value: &Value, folder: &Folder) -> Option<Value> {
     let named = value.as_str()?;
     let text = if named.contains('\n') { named.to_owned() } else { folder.read(named).ok()? };

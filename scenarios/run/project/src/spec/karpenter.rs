@@ -53,7 +53,6 @@ impl KarpenterError {
 use KarpenterError::Key;
 
 /// The manifests of the NodePools in the files of a cluster.
-#[doc(hidden)]
 pub fn list_node_pools(saved: &Saved) -> impl Iterator<Item = &Value> {
     list_objects(saved).map(|it| it.0).filter(|it| NodePool::is_manifest(it))
 }
@@ -63,7 +62,6 @@ fn list_objects(saved: &Saved) -> impl Iterator<Item = Manifest<'_>> {
 }
 
 /// By the name of a NodePool: the zones in which its saved node class has found subnets.
-#[doc(hidden)]
 pub fn list_subnet_zones(saved: &Saved) -> BTreeMap<&str, Vec<&str>> {
     let classes = list_objects(saved).filter(|it| it.kind() == "EC2NodeClass");
     let classes = BTreeMap::from_iter(classes.map(|it| (it.name(), it.get("status").find_all("subnets.zone"))));

@@ -16,7 +16,6 @@ use wavetank_engine::setup::Pull;
 use super::timing_fields::{Field, field};
 
 pub use self::autoscaler::{AUTOSCALER, GROUP};
-#[doc(hidden)]
 pub use self::karpenter::{INSTANCE_TYPE, KARPENTER};
 pub(crate) use self::manifests::OPERATORS;
 pub use self::manifests::{OPERATOR, POOL};

@@ -10,11 +10,11 @@ use std::ops::RangeInclusive;
 use rhai::{Array, Dynamic, Engine, ImmutableString};
 use serde_json::Value;
 use simulation::duration;
-use wavetank_engine::apiserver::request::{Answer, Subresource, Verb};
 use wavetank_engine::client::connection::Call;
 use wavetank_engine::client::routine::Outcome;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{EventType, calendar, json};
+use wavetank_engine::protocol::request::{Answer, Subresource, Verb};
 use wavetank_engine::scripted::{Again, Reconcile, Said};
 
 use super::run::{ApiError, Run};

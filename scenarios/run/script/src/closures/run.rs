@@ -5,10 +5,10 @@ use std::sync::Arc;
 use rhai::{Dynamic, EvalAltResult, Position};
 use simulation::coroutine::Port;
 use simulation::number::with_commas;
-use wavetank_engine::apiserver::status::Status;
 use wavetank_engine::client::connection::Call;
 use wavetank_engine::client::routine::Outcome;
 use wavetank_engine::kernel::Instant;
+use wavetank_engine::objects::status::Status;
 use wavetank_engine::objects::{Key, Kind, Object, Text};
 use wavetank_engine::scripted::{Again, Caches, End, Logged, Ran, Reconcile, Said};
 

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use rhai::{Dynamic, Map};
 use serde_json::{Value, json};
 use simulation::kinds::kind_of;
-use wavetank_engine::apiserver::request::{Body, DeleteOptions, ListOptions, Patch, Propagation, Subresource, Verb};
 use wavetank_engine::client::connection::Call;
 use wavetank_engine::objects::patch::PatchType;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, ObjectReference, Uid};
+use wavetank_engine::protocol::request::{Body, DeleteOptions, ListOptions, Patch, Propagation, Subresource, Verb};
 
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem, readable_type};

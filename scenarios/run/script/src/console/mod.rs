@@ -104,7 +104,6 @@ pub enum OpenError {
 }
 
 impl OpenError {
-    #[doc(hidden)]
     pub fn diagnostic(&self) -> Diagnostic {
         match self {
             OpenError::NoCluster => Diagnostic::new("the script does not create a cluster")
@@ -142,7 +141,6 @@ impl Source {
 
 impl Console {
     /// The [`Input::Line`] that stands for Ctrl-Z.
-    #[doc(hidden)]
     pub const CONTROL_Z: &str = typing::CONTROL_Z;
 
     /// Runs the source up to the record's start, and then its inputs. The reply has all that a reader may see of that.
@@ -151,7 +149,6 @@ impl Console {
     }
 
     /// The same for a script that stops at its first failed expectation or error.
-    #[doc(hidden)]
     pub fn open_at_failure(source: Source, record: Record) -> Result<(Console, Reply), OpenError> {
         Console::start(source, record, true)
     }
@@ -209,7 +206,6 @@ impl Console {
     }
 
     /// How many screens the running command has drawn, as `watch` does. Each replaces the one before.
-    #[doc(hidden)]
     pub fn screens(&self) -> usize {
         self.stage.screens()
     }

@@ -26,7 +26,6 @@ const MAX_PER_LINE: usize = 5;
 
 /// Something that a script has asked for in vain. `run` and `test` warn of it, and `--strict` fails on it.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
-#[non_exhaustive]
 pub struct NoEffect {
     /// Where the script asks for it. The line is 0 if it concerns the whole script.
     pub place: Place,

@@ -61,7 +61,6 @@ use std::sync::{Arc, LazyLock};
 
 use rhai::{Dynamic, Engine, NativeCallContext};
 
-#[doc(hidden)]
 pub use crate::call::Repair;
 use crate::call::{Call, Chapter, Returns, wrong_count};
 pub use crate::call::{Function, Group, Receiver};
@@ -128,7 +127,6 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
 }
 
 /// The function with this name.
-#[doc(hidden)]
 pub fn find(name: &str) -> Option<&'static Function> {
     all().find(|function| function.name == name)
 }

@@ -5,7 +5,7 @@ use rhai::{Array, Dynamic, Map};
 use simulation::session::{Nanos, Session};
 use simulation::target::{Target, select_for_story, split_portion};
 use simulation::transcript::Kind;
-use wavetank_engine::trace::packed::Wanted;
+use trace_file::packed::Wanted;
 use wavetank_engine::trace::{Record, TraceLevel, What};
 use wavetank_reports::story::{self, Log, NoStory, Question, Selection, Step, Story};
 

@@ -72,7 +72,6 @@ impl Host {
 
 impl Outline {
     /// Records the generated values of the objects that were written since the last call.
-    #[doc(hidden)]
     pub fn record_generated(&mut self, world: &World) {
         let objects = list_written(world, &mut self.recorded_revision);
         for object in &objects {

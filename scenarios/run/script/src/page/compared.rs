@@ -13,7 +13,6 @@ impl PageRun {
     }
 
     /// The commands whose shown outputs pass only if they come from another cluster with the same names of nodes.
-    #[doc(hidden)]
     pub fn list_excused_placements(&self) -> Vec<usize> {
         let mut generated = self.list_generated();
         let mut excused = self.compare_outputs(&generated);

@@ -34,7 +34,6 @@ impl Following {
 
 impl PageRun {
     /// All that the run has generated so far.
-    #[doc(hidden)]
     pub fn list_generated(&self) -> Generated {
         let mut generated = self.generated.clone();
         generated.add_value(SERVER, Form::AddressAndPort);

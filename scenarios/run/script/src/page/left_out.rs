@@ -5,7 +5,6 @@ use std::fmt::{self, Display, Formatter};
 use super::PRINTED_ABOVE;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum LeftOut {
     /// The page says so, with this reason, which may be empty.
     ByAuthor(String),

@@ -87,19 +87,16 @@ use simulation::session::workstation::{CommandFacts, TerminalId};
 
 pub(crate) use self::check::{Tries, Verdict, check, in_copy};
 pub(crate) use self::cluster::is_about_policies;
-#[doc(hidden)]
 pub use self::course::Checkpoints;
 pub(crate) use self::course::{Beginning, Earlier, FollowedSections, Passed, heading_pattern, read_figure};
 pub use self::course::{apply as apply_course, list_script_pictures, unmatched_rules};
 pub(crate) use self::desk::{Refused, desk, start_of};
 pub use self::desk::{is_marked, start_folder};
 pub(crate) use self::forks::{Forked, Legacy};
-#[doc(hidden)]
 pub use self::left_out::LeftOut;
 pub(crate) use self::moment::{MAX_EVENTS_AHEAD, wait_before};
 pub(crate) use self::readable::readable;
 pub use self::report::Entry;
-#[doc(hidden)]
 pub use self::unplaced::UnplacedExcerpt;
 use self::unsimulated::Unsimulated;
 pub(crate) use self::unsimulated::find_lack;
@@ -130,50 +127,38 @@ pub struct Outcome {
     pub skipped: Option<String>,
     /// The reason in `skipped` as a typed value, for a command that the run has reached.
     #[serde(skip)]
-    #[doc(hidden)]
     pub left_out: Option<LeftOut>,
     /// Evidence of why the command failed, read from the cluster right after it. Only set in a run for a site.
     #[serde(skip)]
-    #[doc(hidden)]
     pub sign: Option<causes::Sign>,
     /// Whether wavetank guessed a name or a file for the command.
     #[serde(skip)]
-    #[doc(hidden)]
     pub is_guessed: bool,
     /// Whether the output must not be compared with the lesson's, because a course rule has replaced the command, or
     /// because the command handles a container image, as `docker build` does.
     #[serde(skip)]
-    #[doc(hidden)]
     pub has_other_output: bool,
     /// Whether its exit code only says that `timeout` has stopped a watch.
     #[serde(skip)]
-    #[doc(hidden)]
     pub is_planned_timeout: bool,
     /// Set if the command should have ended by itself but did not, and the lesson has continued without it.
     #[serde(skip)]
-    #[doc(hidden)]
     pub unfinished: Option<Unfinished>,
     /// The screens that it has drawn, as `watch` does.
     #[serde(skip)]
-    #[doc(hidden)]
     pub screens: Vec<String>,
     /// What the lesson's output for this command reveals about the course's own images. Only set in a run for a site.
     #[serde(skip)]
-    #[doc(hidden)]
     pub sightings: Vec<causes::Sighting>,
     #[serde(skip)]
-    #[doc(hidden)]
     pub facts: CommandFacts,
     /// The excerpts above the command that edit a file that it applies, but whose position in the file is uncertain.
     #[serde(skip)]
-    #[doc(hidden)]
     pub unplaced_excerpts: Vec<UnplacedExcerpt>,
 }
 
 /// Why a command has not ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-#[doc(hidden)]
 pub enum Unfinished {
     /// The command waits for a state that the cluster has not reached.
     Wait,
@@ -199,20 +184,17 @@ impl Outcome {
         self.skipped.as_deref().filter(|_| matches!(self.left_out, Some(LeftOut::RefusedFile { .. })))
     }
 
-    #[doc(hidden)]
     pub fn has_failed(&self) -> bool {
         self.exit.is_some_and(|code| code != 0) && !self.is_planned_timeout
     }
 
     /// Whether the command has failed without a sign of that in its output.
-    #[doc(hidden)]
     pub fn has_failed_silently(&self) -> bool {
         let is_cut_off = self.exit == Some(TIMED_OUT) && self.stderr.is_empty();
         self.has_failed() && (is_cut_off || self.output.trim().is_empty())
     }
 
     /// Whether the output contains a notice in place of something that is not simulated.
-    #[doc(hidden)]
     pub fn lacks_part(&self) -> bool {
         self.facts.notices.iter().any(|notice| notice.kind != NoticeKind::Remark)
     }
@@ -231,10 +213,8 @@ pub struct PageRun {
     pub outcomes: BTreeMap<usize, Outcome>,
     /// Whether an earlier lesson that this lesson continues ran incompletely. The cluster may then lack objects that a
     /// reader would have.
-    #[doc(hidden)]
     pub follows_gaps: bool,
     /// The values that the cluster has generated.
-    #[doc(hidden)]
     pub generated: Generated,
 }
 
@@ -470,7 +450,6 @@ impl PageRun {
     }
 
     /// The programs that were left out on the reader's machine, but that are known to work with a recording.
-    #[doc(hidden)]
     pub fn programs_to_record(&self) -> Vec<&'static str> {
         let commands = self.page.commands().enumerate();
         let own = commands.filter(|(_, it)| it.place == page::Place::Machine && !it.text.contains(" -- "));

@@ -48,7 +48,6 @@ impl PageRun {
     }
 
     /// The blocks that no file has taken although a later command applies files. Each may be an edit that was not made.
-    #[doc(hidden)]
     pub fn list_unapplied_blocks(&self) -> Vec<&Untyped> {
         let mut last_apply = 0;
         for outcome in self.outcomes.values() {

@@ -4,7 +4,6 @@ use super::paths::UsedFile;
 
 /// An excerpt that is an edit, and has no certain file or no certain place in its file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct UnplacedExcerpt {
     pub line: usize,
     pub file: String,

@@ -114,13 +114,11 @@ pub fn markdown() -> String {
 }
 
 /// The entry of one function as Markdown.
-#[doc(hidden)]
 pub fn describe_function(name: &str) -> Option<String> {
     Some(entry(functions::find(name)?).trim_start().to_owned())
 }
 
 /// The definition file from which Rhai's language server completes names and shows their documentation.
-#[doc(hidden)]
 pub fn definitions() -> String {
     let mut out = String::from(
         "/// The functions of wavetank. `wavetank reference definitions` prints this file.\nmodule static;\n",

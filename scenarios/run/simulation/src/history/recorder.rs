@@ -71,7 +71,6 @@ impl Recorder {
     }
 
     /// The lines of a trace so far.
-    #[doc(hidden)]
     pub fn trace(&self, index: usize) -> &str {
         &self.traces[index].text
     }

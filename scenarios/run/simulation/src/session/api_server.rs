@@ -25,7 +25,6 @@ pub(super) struct Resizes {
 
 impl Session {
     /// The uids of the FlowSchema and of the priority level that a request of this user matches.
-    #[doc(hidden)]
     pub fn flow_of(&self, user: &str, words: &[String]) -> Vec<String> {
         let user = (!user.is_empty()).then(|| User::parse(user));
         let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -80,7 +79,6 @@ impl Actions<'_> {
     }
 
     /// Lets the certificates of the control plane expire after this time.
-    #[doc(hidden)]
     pub fn expire_certificates(&mut self, after: Nanos) -> Result<String, Diagnostic> {
         if after > CERTIFICATE_LIFETIME.as_nanos() {
             return Err(Diagnostic::new("certificates are valid for at most one year, 8760h"));

@@ -87,7 +87,6 @@ impl Session {
     }
 
     /// Notes what these manifests leave out of the custom resources for which they stand in.
-    #[doc(hidden)]
     pub fn note_unread_fields<'a>(&mut self, manifests: impl IntoIterator<Item = &'a Value>) {
         for made in manifests.into_iter().map(Manifest).filter(|it| it.annotation(UNREAD).is_set()) {
             let Some((kind, name)) = made.annotation(MADE_BY).text().split_once('/') else { continue };

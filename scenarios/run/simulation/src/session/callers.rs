@@ -18,13 +18,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kubectl::{Answer, ApiCall, ApiVerb, LogStream};
 use serde_json::{Value, json};
-use wavetank_engine::apiserver::request::{Answer as EngineAnswer, Delivery, WatchKind};
-use wavetank_engine::apiserver::status::Status;
 use wavetank_engine::client::Agent;
 use wavetank_engine::container::Packet;
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::kernel::out::RecordId;
+use wavetank_engine::objects::status::Status;
 use wavetank_engine::objects::{Kind, json as api_json};
+use wavetank_engine::protocol::request::{Answer as EngineAnswer, Delivery, WatchKind};
 use wavetank_engine::protocol::user::User;
 use wavetank_engine::trace::{Note, What};
 use wavetank_engine::world::Mail;

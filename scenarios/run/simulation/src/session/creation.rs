@@ -109,7 +109,6 @@ impl CommonStart {
     }
 
     /// From now on, the pods of each workload are spread as widely as their rules allow.
-    #[doc(hidden)]
     pub fn spread_pods(&mut self) {
         self.session.world.steer_schedulers(wavetank_engine::scheduler::Steering::default());
     }
@@ -144,7 +143,6 @@ impl Session {
 
     /// Like [`Session::create_with`], but a signal can end the run, even during the start. See
     /// [`Session::set_interrupt`].
-    #[doc(hidden)]
     pub fn create_unless(
         files: &UserFiles,
         spec: &Value,

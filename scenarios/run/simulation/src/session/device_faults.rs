@@ -11,7 +11,6 @@ use crate::hints;
 const NAMED: usize = 8;
 
 impl Actions<'_> {
-    #[doc(hidden)]
     pub fn break_device(&mut self, node: &str, device: &str) -> Result<String, Diagnostic> {
         let (index, node) = self.session.node(node)?;
         let world = &self.session.world;

@@ -40,7 +40,6 @@ pub struct Drains {
 }
 
 /// A drain that has left no pod behind.
-#[doc(hidden)]
 pub struct FinishedDrain<'a> {
     pub node: &'a str,
     pub began: Nanos,
@@ -51,7 +50,6 @@ pub struct FinishedDrain<'a> {
 
 impl Session {
     /// The last drain of each node.
-    #[doc(hidden)]
     pub fn list_finished_drains(&self) -> impl Iterator<Item = FinishedDrain<'_>> {
         let failed = self.following.unevicted.iter().chain(&self.following.kept_nodes);
         let failed = BTreeSet::from_iter(failed.map(|one| one.node.as_str()));
@@ -62,7 +60,6 @@ impl Session {
         })
     }
 
-    #[doc(hidden)]
     pub fn list_kept_nodes(&self) -> &[Unevicted] {
         &self.following.kept_nodes
     }

@@ -130,22 +130,6 @@ impl Following {
 }
 
 impl Follower {
-    /// Reads what has changed since the last look.
-    #[deprecated(note = "use `Session::account`")]
-    pub fn look(&mut self, world: &World, zero: Instant) {
-        let is_due = self.own.as_ref().map_or(!world.fault_log().is_empty(), |own| own.0.is_behind(world));
-        if is_due {
-            self.update(world, zero);
-        }
-    }
-
-    /// Starts the observation anew.
-    #[deprecated(note = "use `Session::account`")]
-    pub fn begin_now(&mut self, world: &World, zero: Instant) {
-        self.own = None;
-        self.update(world, zero);
-    }
-
     fn update(&mut self, world: &World, zero: Instant) {
         let mut own = self.own.take().unwrap_or_else(|| Box::new((Observer::new(world, zero), Following::default())));
         let (observer, following) = &mut *own;

@@ -46,13 +46,11 @@ fn is_large(manifest: &Value) -> bool {
 }
 
 impl Session {
-    #[doc(hidden)]
     pub fn refused(&self) -> &Refused {
         &self.refused
     }
 
     /// A line for each manifest that was installed without some of its fields.
-    #[doc(hidden)]
     pub fn unknown_fields(&self) -> Vec<String> {
         let line = |it: &Inert| format!("{}/{} {}; {}", it.kind.to_lowercase(), it.name, it.why, it.help);
         self.refused.pruned.iter().map(line).collect()

@@ -90,41 +90,34 @@ impl Judging {
 }
 
 impl Session {
-    #[doc(hidden)]
     pub fn set_policy(&mut self, policy: &Policy) {
         self.following.judging.policy = Arc::new(policy.clone());
         Planner::of(self).apply_policy();
     }
 
     /// Notes an object that nothing here acts on. After [`Session::follow`], it is part of the change.
-    #[doc(hidden)]
     pub fn leave_unjudged(&mut self, mut unjudged: Unjudged) {
         unjudged.is_changed = self.following.baseline.is_some();
         self.following.judging.unjudged.push(unjudged);
     }
 
-    #[doc(hidden)]
     pub fn judging(&self) -> &Judging {
         &self.following.judging
     }
 
-    #[doc(hidden)]
     pub fn judging_mut(&mut self) -> &mut Judging {
         &mut self.following.judging
     }
 
-    #[doc(hidden)]
     pub fn observed(&self) -> &Observer {
         &self.observer
     }
 
-    #[doc(hidden)]
     pub fn account_of(&self, who: &Subject) -> Option<&Workload> {
         Some(&self.observer.account.workloads[self.observer.owners.get_index_of(who)?])
     }
 
     /// Runs kubectl to its end; `None` if the run is interrupted.
-    #[doc(hidden)]
     pub fn run_kubectl(&mut self, namespace: &str, words: &[&str], input: Option<String>) -> Option<Exit> {
         let words = words.iter().copied().chain(["-n", namespace]);
         let process = self.start_kubectl(words.map(str::to_owned).collect(), input);

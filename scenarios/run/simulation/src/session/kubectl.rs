@@ -6,12 +6,12 @@ use std::sync::Arc;
 use container_data::{Notice, NoticeKind};
 use kubectl::{self, Answer, ApiVerb, Call, Files, KubectlError};
 use wavetank_engine::World;
-use wavetank_engine::apiserver::request::{Answer as EngineAnswer, Delivery};
-use wavetank_engine::apiserver::status::Status;
 use wavetank_engine::client::Agent;
 use wavetank_engine::container::budget::{self, Exceeded, Overrun};
 use wavetank_engine::kernel::{Duration, Instant};
+use wavetank_engine::objects::status::Status;
 use wavetank_engine::objects::{Kind, json, versions};
+use wavetank_engine::protocol::request::{Answer as EngineAnswer, Delivery};
 use wavetank_engine::world::Mail;
 
 use super::dial::{self, Dial};

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use diagnostics::Diagnostic;
 use inputs::files::Folder;
-use wavetank_engine::apiserver::request::{Body, Delivery, Reply, Request, Subresource, Verb, WriteOptions};
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::out::RecordId;
@@ -15,6 +14,7 @@ use wavetank_engine::metrics_server::demand::Demand;
 use wavetank_engine::objects::meta::ObjectMeta;
 use wavetank_engine::objects::{ConfigMap, Key, Kind, Object};
 use wavetank_engine::protocol::api_clients::counted_error;
+use wavetank_engine::protocol::request::{Body, Delivery, Reply, Request, Subresource, Verb, WriteOptions};
 use wavetank_engine::protocol::user::User;
 
 use super::{Nanos, Session};

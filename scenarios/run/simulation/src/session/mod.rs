@@ -6,9 +6,7 @@
 mod actions;
 mod api_server;
 mod assuming;
-#[doc(hidden)]
 pub mod awaited;
-#[doc(hidden)]
 pub mod batch;
 mod callers;
 mod calls;
@@ -16,9 +14,7 @@ mod creation;
 mod custom_metrics;
 mod device_faults;
 mod dial;
-#[doc(hidden)]
 pub mod draining;
-#[doc(hidden)]
 pub mod effects;
 mod endings;
 mod etcd;
@@ -26,15 +22,12 @@ mod etcd_callers;
 mod etcd_http;
 mod etcd_terms;
 mod etcdctl;
-#[doc(hidden)]
 pub mod evidence;
 mod faults;
 pub mod follower;
 mod gauges;
 mod installation;
-#[doc(hidden)]
 pub mod judging;
-#[doc(hidden)]
 pub mod karpenter;
 mod kubectl;
 mod load;
@@ -52,7 +45,6 @@ mod printed;
 mod process;
 mod programs;
 mod ready;
-#[doc(hidden)]
 pub mod real_controllers;
 mod real_programs;
 mod reconfiguration;
@@ -79,7 +71,6 @@ mod translate;
 pub mod trials;
 pub mod usage;
 mod volume_faults;
-#[doc(hidden)]
 pub mod waits;
 mod watchdog;
 mod webhooks;
@@ -89,15 +80,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::Value;
+use trace_file::jsonl::PresentPod;
 use wavetank_engine::World;
-use wavetank_engine::apiserver::request::Delivery;
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
 use wavetank_engine::custom::{MessageKind, ScriptMessage};
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{Kind, json};
-use wavetank_engine::trace::jsonl::PresentPod;
+use wavetank_engine::protocol::request::Delivery;
 use wavetank_engine::trace::{Note, TraceLevel, What};
 use wavetank_engine::world::Mail;
 use wavetank_reports::account::KnownFaults;
@@ -106,7 +97,6 @@ use wavetank_reports::player::history::History;
 pub use self::actions::Actions;
 pub use self::callers::CallId;
 use self::callers::Callers;
-#[doc(hidden)]
 pub use self::creation::{CommonStart, StartError};
 use self::dial::Job;
 pub use self::endings::Started;
@@ -117,7 +107,6 @@ use self::load::Load;
 pub use self::load::LoadFigures;
 pub use self::machine::Machine;
 pub use self::overrides::Overrides;
-#[doc(hidden)]
 pub use self::pod_targets::{PodTargetError, read_portion};
 use self::process::{Pending, Program, Running, Wake};
 use self::programs::ExecRule;
@@ -129,7 +118,6 @@ use self::saved::{LocalFiles, SavedFiles};
 pub use self::start::Start;
 use self::states::States;
 use self::workstation::{Client, Workstation};
-#[doc(hidden)]
 pub use crate::command_report::{ChangeKind, CommandReport, ObjectChange};
 pub use crate::duration::Nanos;
 use crate::history::{ChosenObjects, Recorder};
@@ -207,10 +195,8 @@ pub struct Session {
     sampler: Sampler,
     expectations: Arc<BTreeSet<String>>,
     /// The author's title of the script or lesson, for charts.
-    #[doc(hidden)]
     pub title: String,
     /// Whether the author has written `title`. Otherwise it is the name of the file.
-    #[doc(hidden)]
     pub has_own_title: bool,
     recording: Recording,
     /// Results that the script has defined for commands in containers.
@@ -282,7 +268,6 @@ impl Session {
     }
 
     /// Starts recording the writes of some objects for the snapshot. Returns the index, or `None` without a recorder.
-    #[doc(hidden)]
     pub fn trace_objects(&mut self, chosen: ChosenObjects) -> Option<usize> {
         Some(self.recorder.as_mut()?.start_trace(chosen, &self.world))
     }
@@ -319,7 +304,6 @@ impl Session {
     }
 
     /// Copies an output file from a fork to this run, if the fork has the file.
-    #[doc(hidden)]
     pub fn copy_output(&mut self, fork: &Session, path: &str) {
         if let Some((_, content)) = fork.saved.files().find(|(name, _)| *name == path) {
             self.add_output(path, content.to_vec());

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use inputs::files::UserFiles;
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 
 use super::Start;
 use crate::spec;

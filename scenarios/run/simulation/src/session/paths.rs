@@ -38,7 +38,6 @@ impl RouteError {
 }
 
 impl Session {
-    #[doc(hidden)]
     pub fn list_paths(&self) -> Vec<Path> {
         let objects = list_objects(&self.world);
         let cluster = Cluster::new(&self.world, &objects, self.followed_pods().filter(|(_, pod)| pod.active()));

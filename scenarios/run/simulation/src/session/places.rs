@@ -33,7 +33,6 @@ impl Session {
     }
 
     /// The name of the process of a group that leads now.
-    #[doc(hidden)]
     pub fn leader(&self, group: &str) -> Result<String, Diagnostic> {
         let world = self.world();
         let processes = self.processes_of(group)?;

@@ -105,7 +105,6 @@ impl Session {
     }
 
     /// Makes the pods answer a share of their requests with a status.
-    #[doc(hidden)]
     pub fn fail_requests(&mut self, target: &str, share: f64, status: u16) -> Begun {
         let what = format!("answer {} % of requests with {status}", (share * 1e6).round() / 1e4);
         Ok(self.begin_pod_fault(target, self.choose_pods(target)?, (&what, PodEffect::Errors { share, status })).1)
@@ -153,7 +152,6 @@ impl Session {
     }
 
     /// Sets the demand of a pod or of a controller's pods. Any other target sets that of each of its present pods.
-    #[doc(hidden)]
     pub fn demand(&mut self, target: &str, (demand, words): (&Demand, &str)) -> Result<(), PodTargetError> {
         let owners = match self.pods_or_controller("demand", target) {
             Ok(owner) => vec![owner],

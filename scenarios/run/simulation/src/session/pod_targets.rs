@@ -47,7 +47,6 @@ impl PodTargetError {
 }
 
 /// `2` or `50%`, as a number of `all`; a share is rounded up.
-#[doc(hidden)]
 pub fn read_portion(text: &str, all: usize) -> Result<usize, PodTargetError> {
     let count = match text.strip_suffix('%') {
         Some(percent) => {
@@ -117,7 +116,6 @@ impl Session {
     }
 
     /// Turns `app=web -A` into a target for each namespace that has such pods now. Returns other targets as they are.
-    #[doc(hidden)]
     pub fn split_by_namespace(&self, target: &str) -> Result<Vec<String>, PodTargetError> {
         let Some(everywhere) = read_everywhere(target) else { return Ok(vec![target.to_owned()]) };
         let namespaces = BTreeSet::from_iter(self.world.objects(Kind::Pod).iter().map(|pod| pod.key().namespace));
@@ -145,7 +143,6 @@ impl Session {
     }
 
     /// The pods of a target as functions that act on them now take them.
-    #[doc(hidden)]
     pub fn select_pods(&self, target: &str) -> Result<Vec<Pods>, PodTargetError> {
         if split_portion(target).0.is_some() {
             return Ok(self.list_target_pods(target)?.iter().map(|pod| Pods::One(pod.meta().uid)).collect());
@@ -155,7 +152,6 @@ impl Session {
     }
 
     /// The stored pods of a target.
-    #[doc(hidden)]
     pub fn list_target_pods(&self, target: &str) -> Result<Vec<Arc<Object>>, PodTargetError> {
         let targets = match self.split_by_namespace(target) {
             Err(PodTargetError::NoneAnywhere(_)) => Vec::new(),
@@ -169,7 +165,6 @@ impl Session {
     }
 
     /// An error if a selection names an object that does not exist.
-    #[doc(hidden)]
     pub fn check_named(&self, pods: &Pods) -> Result<(), PodTargetError> {
         let (namespace, kind, name) = match pods {
             Pods::Words { namespace, which: PodSelector::Name(name) } => (namespace, Kind::Pod, name),

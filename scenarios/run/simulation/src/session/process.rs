@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use etcdctl::FileCall;
-use wavetank_engine::apiserver::request::Request;
 use wavetank_engine::client::Agent;
 use wavetank_engine::event::EtcdValue;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::kernel::out::RecordId;
+use wavetank_engine::protocol::request::Request;
 use wavetank_engine::trace::Origin;
 use wavetank_engine::world::{EtcdMail, Mail};
 use wavetank_engine::{World, etcd};
@@ -86,7 +86,6 @@ pub(super) struct Pending {
 
 impl Session {
     /// The refusals, warnings and errors of a kubectl so far; `None` for other processes.
-    #[doc(hidden)]
     pub fn command_report(&self, process: ProcessId) -> Option<&CommandReport> {
         self.processes.get(&process)?.report()
     }

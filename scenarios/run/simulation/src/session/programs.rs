@@ -11,10 +11,10 @@ use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kubelet::health::Outcome;
 use wavetank_engine::kubelet::probes::ProbeKind;
 use wavetank_engine::kubelet::program_override::{Override, ProgramOverride, StandingOverride};
-use wavetank_engine::kubelet::schedule::Schedule;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, Name, Object, Pod, Uid, json};
 use wavetank_engine::pod_faults::PodSet;
+use wavetank_engine::protocol::kubelet::schedule::Schedule;
 
 use super::effects::{self, Request};
 use super::endings::Part;

@@ -40,7 +40,6 @@ impl Actions<'_> {
     }
 
     /// If the control plane runs in pods, the reader's machine has to be open: it has their manifests.
-    #[doc(hidden)]
     pub fn reconfigure(&mut self, targets: &[&str], values: &Value) -> Result<String, Diagnostic> {
         let mut processes = Vec::new();
         for target in targets {

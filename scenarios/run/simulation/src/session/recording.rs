@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use host_files::TemporaryFile;
 use inputs::files::UserFiles;
+use trace_file::packed::{Block, Packing, Reading, Wanted};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
-use wavetank_engine::trace::packed::{Block, Packing, Reading, Wanted};
 
 /// Size of a block, the unit of reading and writing. [bytes]
 const BLOCK: usize = 64 << 10;

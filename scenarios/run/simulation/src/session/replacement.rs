@@ -19,19 +19,16 @@ use crate::interrupt::Interrupt;
 
 impl Session {
     /// What `kind`, `k3d` and `minikube` have done; `None` until the reader's machine is opened.
-    #[doc(hidden)]
     pub fn clusters(&self) -> Option<&Clusters> {
         self.workstation.as_ref().map(|station| &station.clusters)
     }
 
-    #[doc(hidden)]
     pub fn clusters_mut(&mut self) -> Option<&mut Clusters> {
         self.workstation.as_mut().map(|station| &mut station.clusters)
     }
 
     /// At the end of a run, goes back to the moment before the deletion of its cluster. So the cleanup of a lesson is
     /// no outage in its trace and charts.
-    #[doc(hidden)]
     pub fn undo_deletion(&mut self) {
         // A snapshot records the end of the script as it is.
         if self.recorder.is_none()
@@ -43,7 +40,6 @@ impl Session {
     }
 
     /// Begins the clock and the trace anew, for a lesson that continues the ones that have run so far.
-    #[doc(hidden)]
     pub fn restart_trace(&mut self) {
         self.world.forget_trace();
         self.zero = self.world.now();
@@ -68,7 +64,6 @@ impl Session {
     }
 
     /// The folder from which the script's functions read, for the next lesson of a chain.
-    #[doc(hidden)]
     pub fn set_folder(&mut self, folder: Folder) {
         self.folder = Arc::new(folder);
     }

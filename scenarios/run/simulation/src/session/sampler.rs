@@ -59,7 +59,6 @@ pub struct Sample {
     pub errors: u64,
     pub servers: ServerSample,
     /// A sample for each API server, without `members`. Empty if there is only one server.
-    #[doc(hidden)]
     pub replicas: Vec<Sample>,
 }
 
@@ -233,7 +232,6 @@ impl Sampler {
     }
 
     /// The sum of DNS queries at the end of a sample.
-    #[doc(hidden)]
     pub fn count_dns_queries(&self, world: &World, end: Nanos) -> u64 {
         if end >= world.now().since(self.zero).as_nanos() {
             return world.dns_queries();

@@ -44,7 +44,6 @@ impl Session {
     }
 
     /// Whether a verdict could be asked for.
-    #[doc(hidden)]
     pub fn is_followed(&self) -> bool {
         self.following.baseline.is_some()
     }

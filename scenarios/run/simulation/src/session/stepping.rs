@@ -9,12 +9,10 @@ use crate::interrupt::Interrupt;
 
 impl Session {
     /// While this has a signal, the session and its later copies take no step: whatever lets time pass returns early.
-    #[doc(hidden)]
     pub fn set_interrupt(&mut self, interrupt: Interrupt) {
         self.watchdog.interrupt = interrupt;
     }
 
-    #[doc(hidden)]
     pub fn is_interrupted(&self) -> bool {
         self.watchdog.interrupt.signal().is_some()
     }

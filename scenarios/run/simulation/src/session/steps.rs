@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use trace_file::jsonl::agent_name;
 use wavetank_engine::World;
 use wavetank_engine::client::Agent;
 use wavetank_engine::etcd::EtcdNote;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::objects::event::EventType;
 use wavetank_engine::objects::{ConditionStatus, Key, Kind};
-use wavetank_engine::trace::jsonl::agent_name;
 use wavetank_engine::trace::note::{Change, PodState, PodStep, TrafficStep};
 use wavetank_engine::trace::{Record, What};
 use wavetank_reports::history::pods::Pods;

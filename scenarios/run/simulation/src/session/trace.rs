@@ -6,12 +6,13 @@ use std::io;
 use std::sync::Arc;
 
 use diagnostics::PathText;
+use trace_file::jsonl;
+use trace_file::jsonl::PresentPod;
+use trace_file::packed::Wanted;
 use wavetank_engine::World;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::objects::{Kind, Object};
-use wavetank_engine::trace::jsonl::PresentPod;
-use wavetank_engine::trace::packed::Wanted;
-use wavetank_engine::trace::{Record, TraceLevel, jsonl};
+use wavetank_engine::trace::{Record, TraceLevel};
 
 use super::Session;
 use crate::duration;
@@ -139,7 +140,6 @@ impl Session {
         self.write_trace(&header, out, |take| self.each_record(Wanted::All, take))
     }
 
-    #[doc(hidden)]
     pub fn trace_header(&self) -> jsonl::Header {
         let trace = self.world.trace();
         let empty = self.recording.is_empty() && trace.records().is_empty();

@@ -5,14 +5,15 @@ use std::sync::Arc;
 
 use addons::traffic::results::LossCause;
 use diagnostics::Diagnostic;
+use trace_file::jsonl;
+use trace_file::packed::{Sort, Wanted};
 use wavetank_engine::kernel::Latency;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, Object};
 use wavetank_engine::proxy::route::{self, Unreachable};
 use wavetank_engine::trace::Awaited;
 use wavetank_engine::trace::note::TrafficStep;
-use wavetank_engine::trace::packed::{Sort, Wanted};
-use wavetank_engine::trace::{Record, What, jsonl};
+use wavetank_engine::trace::{Record, What};
 use wavetank_engine::traffic::{Flow, FlowSpec, Loss, Obstacle};
 use wavetank_engine::world::{Clients, Lookups};
 use wavetank_reports::account::{LossReason, Traffic};

@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use kubectl::{self, ApiCall, ApiVerb};
 use serde_json::{Value, json};
-use wavetank_engine::apiserver::request::{
-    Answer, Body, DeleteOptions, FieldValidation, ListOptions, Patch, Propagation, Request, Source, Subresource, Verb,
-    WriteOptions,
-};
-use wavetank_engine::apiserver::status::Status;
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::{Duration, Endpoint};
 use wavetank_engine::objects::patch::PatchType;
 use wavetank_engine::objects::selector::FieldSelector;
+use wavetank_engine::objects::status::Status;
 use wavetank_engine::objects::{Key, Kind, Object, Uid, json as api_json, versions};
 use wavetank_engine::protocol::request::Page;
+use wavetank_engine::protocol::request::{
+    Answer, Body, DeleteOptions, FieldValidation, ListOptions, Patch, Propagation, Request, Source, Subresource, Verb,
+    WriteOptions,
+};
 use wavetank_engine::protocol::user::User;
 
 use crate::ignored::{self, Ignored};

@@ -116,7 +116,6 @@ impl Usage {
     }
 
     /// How full each disk or volume was that has changed, or was at least half full. [%]
-    #[doc(hidden)]
     pub fn fullness(&self) -> impl Iterator<Item = (&str, &[Point])> {
         let all = self.fullness.iter().map(|(name, points)| (name.as_str(), points.as_slice()));
         all.filter(|(_, points)| has_changed(points) || points.iter().any(|point| point.value >= Some(50)))

@@ -57,7 +57,6 @@ impl Actions<'_> {
         self.session.begin_fault_of(&[&name], label, vec![Fault::Volume(fault.into())]);
     }
 
-    #[doc(hidden)]
     pub fn grow_volume(&mut self, target: &str, spec: &GrowthSpec) -> Result<String, Diagnostic> {
         let (volumes, name) = match (self.find_claim(target)?, spec.volume.as_deref()) {
             (Some(_), Some(_)) => return Err(format!("`{target}` has only one volume, so leave out `volume`").into()),
@@ -72,7 +71,6 @@ impl Actions<'_> {
     }
 
     /// `what` is a claim, an NFS server or a CSI driver.
-    #[doc(hidden)]
     pub fn break_volume_server(&mut self, what: &str) -> Result<String, Diagnostic> {
         let (volumes, label) = match self.find_claim(what)? {
             Some(claim) => (VolumeSet::Claim(claim), format!("volume {what} unreachable")),
@@ -89,7 +87,6 @@ impl Actions<'_> {
         Ok(format!("{label}: mounts hang"))
     }
 
-    #[doc(hidden)]
     pub fn set_volume_files(&mut self, target: &str, files: u64, each: Option<Duration>) -> Result<String, Diagnostic> {
         let not_a_claim = || Diagnostic::new(format!("`{target}` is no claim")).with_plain_hint("write \"pvc/data\"");
         let claim = self.find_claim(target)?.ok_or_else(not_a_claim)?;

@@ -58,7 +58,6 @@ fn list_affected(outcome: &Outcome, before: &Session, after: &Session) -> Vec<Pa
 }
 
 /// One future only, for the first of these workloads that have lost requests or whose pods have changed.
-#[doc(hidden)]
 pub fn of_workloads<'a>(
     all: impl Iterator<Item = &'a Subject>,
     verdict: &Verdict,

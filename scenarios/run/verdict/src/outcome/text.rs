@@ -119,7 +119,6 @@ impl Range {
     }
 
     /// Durations, with at most one decimal below a minute.
-    #[doc(hidden)]
     pub fn duration(self) -> String {
         self.text(|seconds| match seconds {
             0.0 => "–".to_owned(),

@@ -2,8 +2,8 @@
 //! faults, and marks for detection and recovery.
 
 use simulation::session::{Nanos, Session};
+use trace_file::packed::{Sort, Wanted};
 use wavetank_engine::kernel::sort::SharedSort;
-use wavetank_engine::trace::packed::{Sort, Wanted};
 use wavetank_reports::from_trace::replicas::{Replicas, Workload};
 use wavetank_reports::series::{Chart, Hue, Line, Mark, Panel, Point, Unit};
 use wavetank_reports::{account, from_trace};

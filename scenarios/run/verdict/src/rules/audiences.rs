@@ -13,7 +13,6 @@ use super::{Importance, Subject, paths, roles};
 /// How near to users an object is, the nearest first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Exposure {
     /// It gets the requests of a route, a load balancer or a node port. Or the team calls it important.
     Public,
@@ -29,7 +28,6 @@ pub enum Exposure {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct Audience {
     pub exposure: Exposure,
     /// The hosts and exposed Services from which requests reach it, directly or through its callers.

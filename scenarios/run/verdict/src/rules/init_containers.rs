@@ -13,7 +13,6 @@ use super::Subject;
 use super::inventory::{Group, Inventory};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct AssumedWait {
     pub who: Subject,
     /// A Service that the init container names, and that had no available pod.

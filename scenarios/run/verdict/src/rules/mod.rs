@@ -81,7 +81,6 @@ pub use self::templates::try_templates;
 
 /// The judgement of a run, from the first call of [`Session::follow`] on.
 #[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
 pub struct Verdict {
     /// The level of the worst finding, ignoring losses that no manifest can prevent. `Safe` can also mean that nothing
     /// was judged: see [`Verdict::word`].
@@ -96,7 +95,6 @@ pub struct Verdict {
     /// Notes on the protections that a change removes or weakens, and on the parts of it that are not simulated.
     pub notes: Vec<Note>,
     /// All of the team's exceptions that were in force.
-    #[doc(hidden)]
     pub exceptions: Vec<Exception>,
     /// Workloads that lacked pods before the change. Only further losses are findings.
     pub short_before: Vec<Subject>,
@@ -105,28 +103,19 @@ pub struct Verdict {
     /// Number of workloads before the change.
     pub workloads: usize,
     /// The workloads that the change deletes on purpose.
-    #[doc(hidden)]
     pub deleted: Vec<Subject>,
     /// The workloads that lost pods in the run, and so were really tested.
-    #[doc(hidden)]
     pub tested: BTreeSet<Subject>,
-    #[doc(hidden)]
     pub weak_ports: BTreeMap<Subject, WeakPorts>,
-    #[doc(hidden)]
     pub answered: BTreeMap<Subject, Answered>,
     /// Why Karpenter starts no node for these workloads.
-    #[doc(hidden)]
     pub refused: BTreeMap<Subject, Refusal>,
     /// What was assumed about the routing of requests.
-    #[doc(hidden)]
     pub assumed: BTreeSet<String>,
     /// The workloads for which a real drain needs `--delete-emptydir-data`.
-    #[doc(hidden)]
     pub drained_with_empty_dir: BTreeSet<Subject>,
     /// The known data stores that have lost a pod, and have no volume mounted at their data folder or are caches.
-    #[doc(hidden)]
     pub stores_without_volume: BTreeSet<Subject>,
-    #[doc(hidden)]
     pub assumed_waits: BTreeSet<AssumedWait>,
 }
 
@@ -215,7 +204,6 @@ impl Verdict {
     }
 
     /// Adds the findings of another run, such as the change that came before this one.
-    #[doc(hidden)]
     pub fn add_findings(&mut self, others: impl IntoIterator<Item = Finding>) {
         self.findings.extend(others);
         self.findings.shared_sort_by(Finding::by_harm);
@@ -223,7 +211,6 @@ impl Verdict {
     }
 
     /// Adds the finding that the rollout of `who` needs `nodes` nodes. Does nothing if this run has not rolled it out.
-    #[doc(hidden)]
     pub fn add_need_for_spare_node(&mut self, who: &Subject, nodes: u64) {
         if !self.tested.contains(who) {
             return;

@@ -12,7 +12,6 @@ use super::{Importance, Subject, roles};
 
 /// Two workloads that fare alike and have the same standard get the same findings.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Standard {
     pub stated: Stated,
     pub importance: Importance,

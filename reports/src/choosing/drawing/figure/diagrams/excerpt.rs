@@ -73,7 +73,6 @@ impl<'a> Excerpt<'a> {
     }
 
     /// A diagram of stages then shows the refused requests, if there are any, in place of the first ones.
-    #[doc(hidden)]
     pub fn prefer_refusals(&mut self) {
         self.prefers_refusals = true;
     }

@@ -22,8 +22,6 @@ const PLACING_FIELDS: [&str; 3] = ["spec.nodeSelector", "spec.affinity", "spec.t
 
 /// The picture that a project asks for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-#[doc(hidden)]
 pub enum PictureRule {
     /// The timeline, if something has changed.
     #[default]

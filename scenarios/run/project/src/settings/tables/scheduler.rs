@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use wavetank_engine::kernel::Duration;
-use wavetank_engine::scheduler::config::SchedulerConfiguration;
+use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 use wavetank_engine::setup::Setup;
 
 use super::{DEADLINE_OUTLASTS_RETRY, LEASE_OUTLASTS_DEADLINE};

@@ -266,7 +266,6 @@ pub const PRESSURE: &[Key] = &[
 ];
 
 /// Keys of an entry of a node's `devices`.
-#[doc(hidden)]
 pub const DEVICES: &[Key] = &[
     key("model", "\"a100-40gb\"", "a GPU: `t4`, `l4`, `a100-40gb`, `a100-80gb` or `h100-80gb`"),
     key("driver", "\"fpga.example.com\"", "instead of `model`: the driver of other devices. Their class has its name"),

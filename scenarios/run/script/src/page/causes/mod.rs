@@ -146,13 +146,11 @@ impl Cause {
 
 impl PageRun {
     /// The cause for each command that was left out or has an exit code, by the command's number.
-    #[doc(hidden)]
     pub fn causes(&self) -> BTreeMap<usize, Cause> {
         History::causes(self)
     }
 
     /// The commands in sentences that may create something, in the order of the page.
-    #[doc(hidden)]
     pub fn list_prerequisites(&self) -> Vec<Prerequisite> {
         let find_heading = |before: usize| {
             self.page.steps.iter().rev().find_map(|step| match step {

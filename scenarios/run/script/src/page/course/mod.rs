@@ -45,7 +45,6 @@ fn find_script_picture(rule: &CourseRule) -> Option<&str> {
 }
 
 /// The pictures that rules name for the part of a script before its first mark, and for each mark.
-#[doc(hidden)]
 pub fn list_script_pictures(project: &ProjectFile, script: &Script, marks: &[&str]) -> Vec<Option<String>> {
     let mut pictures = vec![None; marks.len() + 1];
     for rule in rules_for(project, script) {

@@ -18,12 +18,12 @@ use diagnostics::{Diagnostic, Place};
 use inputs::files::Folder;
 use inputs::samples::jobs::{DeviceRequest, JobsFile, JobsSummary};
 use wavetank_engine::World;
-use wavetank_engine::apiserver::request::Delivery;
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::custom::{MessageKind, ScriptMessage};
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{Key, Kind, Object};
+use wavetank_engine::protocol::request::Delivery;
 use wavetank_engine::scripted::ScriptError;
 
 use self::admission::{Admission, Policy};

@@ -7,10 +7,10 @@ use diagnostics::{Diagnostic, Place};
 use go::humanize::with_commas;
 use inputs::samples::jobs::{DeviceRequest, JobRow, JobsFile, JobsSummary};
 use serde_json::Value;
-use wavetank_engine::apiserver::request::{Body, Reply, Request, Subresource, Verb, WriteOptions};
 use wavetank_engine::client::Agent;
 use wavetank_engine::kernel::Endpoint;
 use wavetank_engine::objects::{Key, Kind};
+use wavetank_engine::protocol::request::{Body, Reply, Request, Subresource, Verb, WriteOptions};
 use wavetank_engine::scripted::ScriptError;
 
 use super::admission::Admission;

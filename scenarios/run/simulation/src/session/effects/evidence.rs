@@ -4,11 +4,11 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use diagnostics::Diagnostic;
+use trace_file::packed::Wanted;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Key, Kind, Name};
 use wavetank_engine::registry::{Scope, full_name};
 use wavetank_engine::trace::note::PodStep;
-use wavetank_engine::trace::packed::Wanted;
 use wavetank_engine::trace::{Record, TraceLevel, What};
 
 use super::machines::PodFacts;

@@ -36,7 +36,6 @@ pub(super) struct Recorded {
 
 impl Session {
     /// Adds a value of `measure` to the account.
-    #[doc(hidden)]
     pub fn record_measure(&mut self, name: &str, unit: &str, value: f64) {
         let at = self.now();
         let measures = &mut Arc::make_mut(&mut self.observer.recorded).details.measures;

@@ -48,7 +48,6 @@ impl Observer {
 
 impl Session {
     /// The faults so far, the oldest first.
-    #[doc(hidden)]
     pub fn faults(&self) -> Vec<account::Fault> {
         let logged = self.world.fault_log().iter().map(|struck| self.logged_fault(struck));
         let mut faults: Vec<account::Fault> = logged.chain(self.unlogged_faults()).collect();
@@ -57,7 +56,6 @@ impl Session {
     }
 
     /// An entry of the engine's log, as the account has it.
-    #[doc(hidden)]
     pub fn logged_fault(&self, struck: &Struck) -> account::Fault {
         let mut fault = self.known_faults.get(&struck.name, self.world.setup()).into_owned();
         fault.began = struck.began.since(self.zero).as_nanos();
@@ -69,13 +67,11 @@ impl Session {
     }
 
     /// What the labels of faults in the trace stand for.
-    #[doc(hidden)]
     pub fn known_faults(&self) -> KnownFaults {
         self.known_faults.clone()
     }
 
     /// The marks of the script and the bands of its faults, for a chart.
-    #[doc(hidden)]
     pub fn marks_and_bands(&self) -> (Vec<Mark>, Vec<Band>) {
         let landmarks = self.world.trace().landmarks();
         marks_and_known_faults(landmarks, self.world.setup(), self.known_faults(), self.zero..self.world.now())

@@ -11,7 +11,6 @@ use super::{Observer, Session};
 
 impl Session {
     /// The versions of the objects since the script's start; `None` without a full trace.
-    #[doc(hidden)]
     pub fn object_history(&self) -> Option<Arc<History>> {
         self.observer.history.clone()
     }

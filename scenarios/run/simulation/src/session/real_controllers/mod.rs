@@ -153,7 +153,6 @@ impl Life {
 
 impl Session {
     /// Whether the cluster has a real controller, which a copy of it would lack.
-    #[doc(hidden)]
     pub fn has_real_controllers(&self) -> bool {
         self.real_controllers.state.as_ref().is_some_and(|state| !state.all.is_empty())
     }

@@ -7,8 +7,8 @@ use std::fmt;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::Value;
-use wavetank_engine::apiserver::request::{Body, Patch, Request};
 use wavetank_engine::objects::{Kind, Object, json};
+use wavetank_engine::protocol::request::{Body, Patch, Request};
 
 #[derive(Clone, Default)]
 pub struct SeenSecrets {

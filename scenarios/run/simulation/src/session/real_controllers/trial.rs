@@ -8,10 +8,10 @@ use std::sync::atomic::Ordering;
 
 use inputs::real_controllers::{ControllerFault, StepFault, Trial, Write};
 use wavetank_engine::World;
-use wavetank_engine::apiserver::request::{Request, Verb};
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::objects::{Kind, Object, json};
 use wavetank_engine::process::Process;
+use wavetank_engine::protocol::request::{Request, Verb};
 
 use super::requests::RIVAL_ANNOTATION;
 use super::secrets::SeenSecrets;

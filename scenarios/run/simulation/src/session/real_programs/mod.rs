@@ -105,7 +105,6 @@ pub(super) fn owner(id: CallId) -> CallId {
 
 impl Session {
     /// Gives the reader's machine the programs of a page's recording, and those that are being recorded.
-    #[doc(hidden)]
     pub fn load_recording(&mut self, page: &str) -> Result<(), FormatError> {
         if self.real_programs.page.is_some() {
             return Ok(());
@@ -135,20 +134,17 @@ impl Session {
         Ok(())
     }
 
-    #[doc(hidden)]
     pub fn take_stale_recordings(&mut self) -> Vec<StaleRecording> {
         std::mem::take(&mut self.real_programs.stale)
     }
 
     /// A real program of a typed command that still runs, and whether it has sent requests.
-    #[doc(hidden)]
     pub fn real_program_of(&self, typed: ProcessId) -> Option<(&Command, bool)> {
         let running = self.real_programs.running.values().find(|running| running.process.typed == Some(typed))?;
         Some((&running.process.command, running.process.uses_cluster))
     }
 
     /// Whether a typed command replays a program, and has come to the end of what was recorded.
-    #[doc(hidden)]
     pub fn is_replayed_to_end(&self, typed: ProcessId) -> bool {
         self.real_programs.running.values().any(|Running { process, source }| {
             let age = process.age(self.world.now());
@@ -157,7 +153,6 @@ impl Session {
     }
 
     /// At the end of a run: checks the replays that are still under way in the background.
-    #[doc(hidden)]
     pub fn check_running_replays(&mut self) {
         for Running { process, source } in self.real_programs.running.values() {
             if let Source::Replay(replay) = source

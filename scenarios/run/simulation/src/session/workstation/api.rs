@@ -32,7 +32,6 @@ impl Session {
     /// Gives the open machine the files of the next lesson of a chain. Returns the path of that lesson's folder from
     /// the home folder. A file that the machine has got before stays as the commands have left it, unless it
     /// `is_renewed`.
-    #[doc(hidden)]
     pub fn move_to_desk(&mut self, desk: Desk, is_renewed: fn(&str) -> bool) -> String {
         let files = self.files().clone();
         self.expect_hosts().station.move_to(desk, &files, is_renewed)
@@ -60,7 +59,6 @@ impl Session {
     }
 
     /// The same for a person: the command's editors stay open until [`Session::close_editor`].
-    #[doc(hidden)]
     pub fn type_attended_command(&mut self, at: TerminalId, text: &str) -> ProcessId {
         // An editor may open before the number is returned.
         let next = ProcessId(self.processes.len() as u32 + 1);
@@ -71,14 +69,12 @@ impl Session {
     }
 
     /// The path and the text of the file in an editor that waits for a person.
-    #[doc(hidden)]
     pub fn file_in_editor(&self) -> Option<(&str, &str)> {
         let editor = self.workstation.as_ref()?.editors.open.front()?;
         Some((&editor.path, &editor.text))
     }
 
     /// Closes that editor, with the text that the person has left.
-    #[doc(hidden)]
     pub fn close_editor(&mut self, text: String) {
         if let Some(editor) = self.expect_hosts().station.editors.open.pop_front() {
             self.client_io().reply_to(editor.caller, Reply::Edited(Some(text)));
@@ -87,7 +83,6 @@ impl Session {
     }
 
     /// Lets the open editors fail. Later ones of the same command do not wait.
-    #[doc(hidden)]
     pub fn abandon_editors(&mut self) {
         self.expect_hosts().station.editors.attended = None;
         for editor in std::mem::take(&mut self.expect_hosts().station.editors.open) {
@@ -98,7 +93,6 @@ impl Session {
     }
 
     /// Lets the next editor replace the first occurrence of each text with another. The machine must be open.
-    #[doc(hidden)]
     pub fn prepare_edit(&mut self, replacements: Vec<(String, String)>) {
         self.expect_hosts().station.editors.prepared.push_back(replacements);
     }
@@ -130,21 +124,18 @@ impl Session {
     }
 
     /// How many screens the latest command at a terminal has drawn, as `watch` does.
-    #[doc(hidden)]
     pub fn screens(&self, at: TerminalId) -> usize {
         let terminal = self.workstation.as_ref().and_then(|station| station.terminals.get(at.0));
         terminal.map_or(0, |terminal| terminal.screen.shown.len())
     }
 
     /// The text of those screens.
-    #[doc(hidden)]
     pub fn list_screens(&self, at: TerminalId) -> &[String] {
         let terminal = self.workstation.as_ref().and_then(|station| station.terminals.get(at.0));
         terminal.map_or(&[], |terminal| &terminal.screen.shown)
     }
 
     /// The images that `docker build` and `docker tag` were asked for, the latest last.
-    #[doc(hidden)]
     pub fn list_image_builds(&self) -> &[super::ImageBuild] {
         self.workstation.as_ref().map_or(&[], |station| &station.images.builds)
     }
@@ -186,7 +177,6 @@ impl Session {
     }
 
     /// The same without the jobs in the background.
-    #[doc(hidden)]
     pub fn foreground_at(&self, at: TerminalId) -> Vec<Vec<String>> {
         self.terminal(at).map(|terminal| terminal.foreground()).unwrap_or_default()
     }
@@ -215,7 +205,6 @@ impl Session {
     }
 
     /// Takes what each typed command has done since the last call.
-    #[doc(hidden)]
     pub fn take_facts(&mut self) -> BTreeMap<ProcessId, CommandFacts> {
         self.workstation.as_mut().map_or_else(BTreeMap::new, |station| station.facts.take())
     }
@@ -238,7 +227,6 @@ impl Session {
     }
 
     /// A path as seen from the directory of a terminal's shell.
-    #[doc(hidden)]
     pub fn absolute_path(&self, at: TerminalId, path: &str) -> Option<String> {
         let (_, cwd) = self.terminal(at)?.directory()?;
         Some(absolute(&cwd, path))
@@ -286,7 +274,6 @@ impl Session {
     }
 
     /// Lets the URLs of the course's own repository lead to its files.
-    #[doc(hidden)]
     pub fn set_repository(&mut self, repository: crate::web::Repository) {
         self.expect_hosts().station.web.set_repository(repository);
     }

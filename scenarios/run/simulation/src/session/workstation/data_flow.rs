@@ -6,7 +6,6 @@ use container::{FileWrite, JournalEntry};
 use kubectl::clean_path;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct DataFlow {
     /// The stores that the command has read, unless it had replaced their content first.
     pub inputs: BTreeSet<Store>,
@@ -33,7 +32,6 @@ pub(super) enum Side {
 
 /// What a command has put into a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Stored {
     /// A value that the command had before it started any program or read anything.
     Constant,

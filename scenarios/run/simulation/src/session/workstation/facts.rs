@@ -19,7 +19,6 @@ use crate::web::WebError;
 const MAX_KEPT: usize = 32;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CommandFacts {
     /// The notices of the command's programs: on the reader's machine, in a container, or in a log that the command
     /// read.
@@ -49,7 +48,6 @@ pub struct CommandFacts {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct KubectlFailure {
     /// What kubectl has written to standard error.
     pub message: String,

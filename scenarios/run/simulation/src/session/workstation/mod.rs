@@ -57,29 +57,23 @@ use wavetank_engine::container::{Container, Reply};
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::setup::Setup;
 
-#[doc(hidden)]
 pub use self::api::CommandJournal;
 pub(super) use self::clients::Client;
-#[doc(hidden)]
 pub use self::clusters::Clusters;
 pub(super) use self::clusters::{LocalCluster, Plan};
-#[doc(hidden)]
 pub use self::data_flow::{DataFlow, Store, Stored};
 pub(super) use self::driver::Invocation;
-#[doc(hidden)]
 pub use self::facts::{ClusterChange, CommandFacts, KubectlFailure};
 use self::kubeconfigs::KubeconfigFiles;
 pub use self::machine::{Desk, is_program};
 use self::node::Nodes;
 pub(super) use self::program_files::ProgramFiles;
 use self::tools::Rest;
-#[doc(hidden)]
 pub use self::tools::local_images::ImageBuild;
 use self::typed::Terminal;
 use super::ProcessId;
 use crate::web::Web;
 pub use crate::web::{URLS, saved_as, saved_pages};
-#[doc(hidden)]
 pub use container::FileWrite;
 
 /// What assumptions name in the place of a pod.

@@ -28,7 +28,6 @@ pub struct Project {
     /// Whether some files were left out because there are too many, or too large ones.
     pub cut: bool,
     /// The folder on the user's disk.
-    #[doc(hidden)]
     pub source: Option<PathBuf>,
 }
 
@@ -85,7 +84,6 @@ impl Project {
 
     /// Adds the files of a folder above or beside `own`, by paths with `..`. Neither path has symlinks. Returns those
     /// that could not be read.
-    #[doc(hidden)]
     pub fn add_outer(&mut self, own: &Path, outer: &Folder) -> Vec<(String, Refusal)> {
         let from_own = |path: &str| {
             let path = outer.path.join(path);

@@ -16,12 +16,12 @@ use scheduler::config::SchedulerConfiguration;
 use scheduler::{Scheduler, SchedulerEvent};
 use wavetank_engine::World;
 use wavetank_engine::apiserver::ApiServerEvent;
-use wavetank_engine::apiserver::request::Request;
 use wavetank_engine::custom::ScriptMessage;
 use wavetank_engine::kernel::maps::Lookup;
 use wavetank_engine::kernel::out::{Action, RecordId};
 use wavetank_engine::kernel::{Duration, Instant, Queue};
 use wavetank_engine::objects::{Key, Kind, Object, Uid};
+use wavetank_engine::protocol::request::Request;
 use wavetank_engine::trace::Note;
 
 use self::jobs::RunningJob;

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use objects::status::Status;
 use scheduler::SchedulerEvent;
 use wavetank_engine::World;
-use wavetank_engine::apiserver::request::{Answer, Body, Delivery, Patch, Reply, Request, Verb, WatchEvent, WatchKind};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::random::{hash_bytes, hash_words};
 use wavetank_engine::objects::meta::Deletion;
 use wavetank_engine::objects::{Key, Kind, Object, Pod, Uid};
+use wavetank_engine::protocol::request::{Answer, Body, Delivery, Patch, Reply, Request, Verb, WatchEvent, WatchKind};
 
 use super::super::objects::GRACE_PERIOD;
 use super::{Due, SchedulerAlone};
