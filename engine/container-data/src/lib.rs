@@ -6,7 +6,7 @@
 //! - [`Request`], [`Reply`]: what a program asks of the world outside its container.
 //! - [`Notice`]: what a program says for wavetank.
 //! - [`User`], [`Environment`], [`Privileges`]: what a process starts with.
-//! - [`pattern`]: patterns of the shell, which also select tags. [`read_yaml`]: YAML as JSON.
+//! - [`pattern`]: patterns of the shell, which wavetank uses for all wildcards.
 
 mod errno;
 pub mod files;
@@ -19,7 +19,6 @@ mod privileges;
 mod process;
 mod request;
 pub mod tls;
-mod yaml;
 
 pub use errno::Errno;
 pub use flavor::Flavor;
@@ -27,4 +26,3 @@ pub use notice::{Notice, NoticeKind};
 pub use privileges::Privileges;
 pub use process::{Environment, Fd, Pid, User};
 pub use request::{Address, HttpReply, HttpRequest, NetError, Packet, Protocol, Reply, Request};
-pub use yaml::read_yaml;

@@ -25,7 +25,6 @@ pub mod labels;
 pub mod managed_fields;
 pub mod meta;
 pub mod moment;
-pub mod nesting;
 pub mod node;
 pub mod patch;
 mod payload;

@@ -70,7 +70,7 @@ impl Reference {
     fn read_name<'a>(&self, kind: &'a str, namespace: &'a str, name: Field<'a>) -> Option<Need<'a>> {
         // Users and groups are no objects.
         let is_person = self.usage == Usage::Grants && kind != self.kind;
-        if is_person || self.except.iter().any(|pattern| matches_pattern(name.text(), pattern)) {
+        if is_person || self.except.iter().any(|pattern| container_data::pattern::fits(pattern, name.text())) {
             return None;
         }
         let mut need = Need::new(kind, namespace, name, self.usage)?;
@@ -85,16 +85,5 @@ impl Reference {
             (target.namespace, target.name) = parts;
         }
         Some(need)
-    }
-}
-
-/// A pattern may begin or end with `*`.
-fn matches_pattern(name: &str, pattern: &str) -> bool {
-    let core = pattern.trim_matches('*');
-    match (pattern.starts_with('*'), pattern.ends_with('*')) {
-        (true, true) => name.contains(core),
-        (true, false) => name.ends_with(core),
-        (false, true) => name.starts_with(core),
-        (false, false) => name == core,
     }
 }

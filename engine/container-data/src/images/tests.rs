@@ -6,7 +6,7 @@ use std::path::Path;
 use super::*;
 
 fn parse(text: &str) -> Result<Vec<Image>, String> {
-    serde_json::from_value(crate::read_yaml(text)?).map_err(|error| error.to_string())
+    serde_json::from_value(go::yaml::configuration(text)?).map_err(|error| error.to_string())
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn the_json_copies_of_the_tables_are_current() {
         if table.extension() != Some("yaml".as_ref()) {
             continue;
         }
-        let rows = crate::read_yaml(&fs::read_to_string(&table).unwrap());
+        let rows = go::yaml::configuration(&fs::read_to_string(&table).unwrap());
         let text = rows.unwrap_or_else(|error| panic!("{}: {error}", table.display())).to_string();
 
         let copy = folder.join("json").join(table.file_name().unwrap()).with_extension("json");

@@ -11,7 +11,6 @@ pub use container_data::images::{
     Arguments, Base, Creation, Entrypoint, Hog, Image, Images, Line, Needs, Observed, Outline, Page, PullOutcome,
     Service, Start, Writes,
 };
-pub use container_data::read_yaml;
 pub use trial::{Asks, Question};
 
 #[cfg(test)]

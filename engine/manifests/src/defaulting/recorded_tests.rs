@@ -14,9 +14,9 @@ const CASES: &str =
 fn stored(case: &Value) -> Option<Value> {
     let path = case["path"].as_str()?;
     let kind = Kind::from_plural(path.rsplit('/').next()?)?;
-    // A plain `y` is a boolean for this parser and a string for kubectl's.
+    // A plain `y` is a boolean in YAML 1.1, but the recorded server was given a string.
     let manifest = case["manifest"].as_str()?.replace("name: y\n", "name: \"y\"\n");
-    let manifest: Value = serde_saphyr::from_str(&manifest).expect("a manifest");
+    let manifest = go::yaml::value(&manifest).expect("a manifest");
     if manifest["apiVersion"] != kind.api_version() {
         return None;
     }

@@ -152,7 +152,7 @@ fn expected(case: &Value) -> Option<Answer> {
 fn documents(text: &str) -> Vec<Value> {
     let mut documents: Vec<Value> = Vec::new();
     for part in format!("\n{text}").split("\n---") {
-        if let Ok(value) = serde_saphyr::from_str::<Value>(part) {
+        if let Ok(value) = go::yaml::value(part) {
             match value["items"].as_array() {
                 Some(items) if value["kind"] == "List" => documents.extend(items.iter().cloned()),
                 _ => documents.push(value),

@@ -4,10 +4,10 @@
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/endpoints/handlers/patch.go (`applyJSPatch`), RFC 6902.
 
+use go::nesting::{MAX_DEPTH, depth};
 use serde_json::Value;
 
 use super::REJECTED;
-use crate::nesting::{MAX_DEPTH, depth};
 
 /// Maximum size of what a patch copies, as each `copy` can double the object. [bytes]
 /// Kubernetes: JSONPatchMaxCopyBytes.

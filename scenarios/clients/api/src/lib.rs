@@ -29,12 +29,11 @@ pub mod resources;
 pub mod rows;
 pub mod schema;
 pub mod selectors;
-pub mod size;
-pub mod yaml;
 pub mod yaml_out;
 
 pub use asked::Asked;
 pub use call::{Answer, ApiCall, ApiVerb, CREATED, PatchType, Source, WARNINGS};
+pub use go::{size, yaml};
 pub use resources::Discovered;
 pub use yaml::{documents as yaml_documents, value as yaml_document};
 

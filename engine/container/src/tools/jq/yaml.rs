@@ -2,83 +2,72 @@
 //!
 //! Models: gopkg.in/yaml.v3 encode.go, resolve.go, emitterc.go, as yq 4 uses it.
 
-use std::fmt;
-
-use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
+use go::yaml::Tree;
+use serde_json::Value as Json;
 
 use super::functions::text_of;
 use super::number::Number;
 use super::value::{Map, Value};
 
-/// The documents of a file.
-pub(super) fn read(text: &str) -> Result<Vec<Value>, String> {
-    serde_saphyr::from_multiple(text).map_err(|error| {
-        let text = error.to_string();
-        text.lines().next().unwrap_or_default().trim_start_matches("error: ").to_owned()
-    })
-}
+impl Tree for Value {
+    type Map = Map;
 
-struct Reading;
-
-impl<'de> Deserialize<'de> for Value {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(Reading)
-    }
-}
-
-impl<'de> Visitor<'de> for Reading {
-    type Value = Value;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a value")
-    }
-
-    fn visit_unit<E>(self) -> Result<Value, E> {
-        Ok(Value::Null)
-    }
-
-    fn visit_none<E>(self) -> Result<Value, E> {
-        Ok(Value::Null)
-    }
-
-    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
-        deserializer.deserialize_any(Reading)
-    }
-
-    fn visit_bool<E>(self, value: bool) -> Result<Value, E> {
-        Ok(Value::Bool(value))
-    }
-
-    fn visit_i64<E>(self, value: i64) -> Result<Value, E> {
-        Ok(Value::Number(Number::parse(&value.to_string()).unwrap_or_default()))
-    }
-
-    fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
-        Ok(Value::Number(Number::parse(&value.to_string()).unwrap_or_default()))
-    }
-
-    fn visit_f64<E>(self, value: f64) -> Result<Value, E> {
-        Ok(Value::from(value))
-    }
-
-    fn visit_str<E>(self, text: &str) -> Result<Value, E> {
-        Ok(Value::from(text))
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {
-        let mut all = Vec::new();
-        while let Some(item) = items.next_element()? {
-            all.push(item);
+    fn from_scalar(scalar: Json) -> Self {
+        match scalar {
+            Json::Null => Value::Null,
+            Json::Bool(truth) => Value::Bool(truth),
+            Json::String(text) => Value::from(text),
+            Json::Number(number) => Value::Number(match number.as_f64() {
+                Some(float) if number.is_f64() => float.into(),
+                // A large integer keeps its digits.
+                _ => Number::parse(&number.to_string()).expect("an integer is a number"),
+            }),
+            Json::Array(_) | Json::Object(_) => unreachable!("{scalar} is not a scalar"),
         }
-        Ok(Value::array(all))
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
-        let mut all = Map::default();
-        while let Some((key, value)) = entries.next_entry::<Value, Value>()? {
-            all.insert(text_of(&key).into(), value);
+    fn from_items(items: Vec<Self>) -> Self {
+        Value::array(items)
+    }
+
+    fn from_map(map: Map) -> Self {
+        Value::object(map)
+    }
+
+    fn insert(map: &mut Map, key: String, value: Self) -> Option<Self> {
+        map.insert(key.into(), value)
+    }
+
+    fn merge(map: &mut Map, from: &Map) {
+        for (key, value) in from {
+            map.entry(key.clone()).or_insert_with(|| value.clone());
         }
-        Ok(Value::object(all))
+    }
+
+    fn is_null(&self) -> bool {
+        matches!(self, Value::Null)
+    }
+
+    fn as_items(&self) -> Option<&[Self]> {
+        self.items()
+    }
+
+    fn as_map(&self) -> Option<&Map> {
+        self.entries()
+    }
+
+    fn to_key(&self) -> Result<String, String> {
+        Ok(text_of(self))
+    }
+
+    fn size(&self) -> usize {
+        let mut sum = 0;
+        self.weigh(&mut sum);
+        sum
+    }
+
+    fn nesting(&self) -> usize {
+        self.depth().into()
     }
 }
 

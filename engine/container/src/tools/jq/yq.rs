@@ -78,7 +78,7 @@ pub(in crate::tools) fn yq(replay: &mut Replay<'_, '_>) -> Result<i32, Stop> {
             Ok(content) => String::from_utf8_lossy(&content).into_owned(),
             Err(_) => return Ok(error(replay.system, format!("open {file}: no such file or directory"))),
         };
-        match if json { read_all(&content) } else { yaml::read(&content) } {
+        match if json { read_all(&content) } else { go::yaml::documents_1_2(&content) } {
             Ok(more) => documents.extend(more),
             Err(why) => return Ok(error(replay.system, format!("bad file '{file}': yaml: {why}"))),
         }

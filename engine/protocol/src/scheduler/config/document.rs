@@ -83,7 +83,7 @@ struct PluginConfig {
 impl SchedulerConfiguration {
     /// Parses a document in YAML.
     pub fn from_yaml(text: &str) -> Result<Self> {
-        let value = container_data::read_yaml(text);
+        let value = go::yaml::configuration(text);
         Self::from_value(&value.map_err(|error| fail("(document)", format!("not YAML: {error}")))?)
     }
 

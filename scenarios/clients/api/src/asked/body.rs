@@ -6,7 +6,7 @@
 use serde_json::{Map, Value};
 
 use super::{Asked, status};
-use crate::json::{go_kind, syntax_error};
+use crate::json::go_kind;
 use crate::resources::Resource;
 use crate::{ApiVerb, PatchType, Source, protobuf, yaml};
 
@@ -105,7 +105,7 @@ impl Asked {
     }
 
     fn json(&self) -> Result<Content, String> {
-        let value = serde_json::from_str(&self.body).map_err(|error| syntax_error(&error, &self.body))?;
+        let value = serde_json::from_str(&self.body).map_err(|error| go::json::syntax_error(&error, &self.body))?;
         Ok((value, Some(Source::Json(self.body.as_str().into()))))
     }
 

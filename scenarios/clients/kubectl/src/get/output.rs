@@ -4,7 +4,7 @@
 //! staging/src/k8s.io/cli-runtime/pkg/genericclioptions/{print,template,jsonpath}_flags.go,
 //! staging/src/k8s.io/kubectl/pkg/cmd/get/{customcolumn,customcolumn_flags,get_flags}.go.
 
-use api::json::{go_syntax, go_text, list, name, text};
+use api::json::{go_text, list, name, text};
 use api::jsonpath::{self, Template};
 use api::resources::Resource;
 use api::size::Allowance;
@@ -197,7 +197,7 @@ fn path_failure(template: &Template, object: &Value, why: jsonpath::Error) -> Fa
         "error executing jsonpath {}: Error executing template: {why}. Printing more information for debugging the \
          template:\n\ttemplate was:\n\t\t{source}\n\tobject given to jsonpath engine was:\n\t\t{}\n\n",
         go::strconv::quote(source),
-        go_syntax(object, "string"),
+        go::json::go_syntax(object, "string"),
     ))
 }
 

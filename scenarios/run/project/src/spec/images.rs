@@ -8,7 +8,7 @@ use container_data::images::{PullOutcome, Traits};
 use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use serde_json::{Map, Value};
-use wavetank_engine::container::images::{self, Base, Creation, Image, Images, Line, Needs, Page, Service};
+use wavetank_engine::container::images::{Base, Creation, Image, Images, Line, Needs, Page, Service};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::kernel::sort::SharedSort;
 
@@ -41,7 +41,7 @@ pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, Diagnostic>
         Value::Object(map) => return all(map).map_err(|error| error.why.with_context("`images`")),
         other => return Err(format!("`images` must be a file name, YAML or a map of images, not {other}").into()),
     };
-    let document = images::read_yaml(&text).map_err(|error| format!("{place}: {error}"))?;
+    let document = go::yaml::configuration(&text).map_err(|error| format!("{place}: {error}"))?;
     let Value::Object(map) = &document else {
         return Err(format!("{place}: a map of images is expected, such as `shop/api: {{ports: [8080]}}`").into());
     };
@@ -55,7 +55,7 @@ pub fn from_script(value: &Value, folder: &Folder) -> Result<Images, Diagnostic>
 pub fn in_text(value: &Value, folder: &Folder) -> Option<Value> {
     let named = value.as_str()?;
     let text = if named.contains('\n') { named.to_owned() } else { folder.read(named).ok()? };
-    images::read_yaml(&text).ok().filter(Value::is_object)
+    go::yaml::configuration(&text).ok().filter(Value::is_object)
 }
 
 impl ImageError {

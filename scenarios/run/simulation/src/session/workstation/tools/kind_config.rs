@@ -43,7 +43,7 @@ enum Role {
 impl Config {
     /// `None` if the text is no such configuration.
     pub fn read(text: &str) -> Option<Config> {
-        let config: Config = serde_json::from_value(container_data::read_yaml(text).ok()?).ok()?;
+        let config: Config = serde_json::from_value(go::yaml::configuration(text).ok()?).ok()?;
         (config.nodes.is_empty() || config.count(Role::ControlPlane) > 0).then_some(config)
     }
 
