@@ -210,6 +210,14 @@ pub fn fits(pattern: &str, text: &str) -> bool {
     Pattern::new(pattern).fits(text)
 }
 
+/// The same for a pattern in which only `*` is special, so that brackets in names and values need no escapes.
+pub fn fits_stars(pattern: &str, text: &str) -> bool {
+    if !pattern.contains('*') {
+        return pattern == text;
+    }
+    Pattern(pattern.chars().map(|c| if c == '*' { Part::Many } else { Part::One(c) }).collect()).fits(text)
+}
+
 /// Removes what a pattern fits from the start or the end of a text.
 pub fn trim(text: &str, pattern: &str, suffix: bool, longest: bool) -> String {
     let mut pattern = Pattern::new(pattern);
@@ -280,6 +288,12 @@ mod tests {
         ] {
             assert_eq!(fits(pattern, text), expected, "{pattern} {text}");
         }
+    }
+
+    #[test]
+    fn a_pattern_of_stars_has_no_other_special_characters() {
+        assert!(fits_stars("a*b*", "ab") && fits_stars("[a]?*", "[a]?x") && fits_stars("a\\", "a\\"));
+        assert!(!fits_stars("[a]*", "a") && !fits_stars("?", "a") && !fits_stars("a*a", "a"));
     }
 
     #[test]
