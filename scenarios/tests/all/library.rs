@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use wavetank::k8s_openapi::api::core::v1::{ConfigMap, Node};
-use wavetank::{Cluster, Error};
+use wavetank::{Cluster, Error, RegistryFault, WatchBreaks};
 
 #[test]
 fn a_fork_has_the_same_past_and_a_future_of_its_own() -> Result<(), Error> {
@@ -86,5 +86,73 @@ fn a_test_waits_selects_and_counts_requests() -> Result<(), Error> {
     let missing = cluster.wait_until(minute, |now| Ok(now.get::<Value>("pod/wbe")?.is_object()));
     assert!(matches!(missing, Err(Error::NotFound { .. })));
     assert!(cluster.requests(users).sent < 40 && cluster.requests(users).lost == 0);
+    Ok(())
+}
+
+#[test]
+fn each_fault_says_what_it_has_done() -> Result<(), Error> {
+    let second = Duration::from_secs(1);
+    let mut cluster = Cluster::builder().nodes(3).set("etcd", 3).build()?;
+    cluster.kubectl("create deployment web --image=nginx:1.27")?;
+    cluster.kubectl("rollout status deployment/web")?;
+    let pod = json!({
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": "agent"},
+        "spec": {"containers": [{"name": "agent", "image": "nginx:1.27"}]},
+    });
+
+    let mut faults = cluster.session();
+    let said = [
+        faults.health("deployment/web", "all", "500")?,
+        faults.kill_container("deployment/web", None)?,
+        faults.fail_requests("deployment/web", 0.5, 503)?,
+        faults.start_api_clients("deployment/web", &json!({"list": "pods"}))?.1,
+        faults.resize_api_servers(&json!({"cpu": 2}))?,
+        faults.hang("kube-scheduler")?,
+        faults.resume("kube-scheduler")?,
+        faults.crash("kube-scheduler", true)?,
+        faults.cut(&["etcd-0"], &["etcd-1"], false)?,
+        faults.trouble(&["etcd-1"], &["etcd-2"], 0.1, second)?,
+        faults.disk("etcd-0", &json!({"fsync": "400ms"}))?,
+        faults.slow_cpu("kube-apiserver", 2.5)?,
+        faults.clock_skew("kube-controller-manager", -2_000_000_000)?,
+        faults.watch_delay("kube-controller-manager", second)?,
+        faults.watch_drop("kube-controller-manager", WatchBreaks::Every(10 * second), false)?,
+        faults.heal(),
+        faults.full_disk("etcd-2")?,
+        faults.node_pressure("node/worker-1", &json!({"memory_available": "50Mi"}))?,
+        faults.pod_network_down("node/worker-1")?,
+        faults.static_pod("worker-2", &pod)?,
+        faults.remove_static_pod("worker-2", "agent")?,
+        faults.restore_static_pod("worker-2", "agent")?,
+        faults.registry_fault(Some("docker.io"), RegistryFault::Refuses)?,
+        faults.registry_up(None),
+        faults.shut_down("node/worker-3")?,
+        faults.restart("node/worker-3")?,
+        faults.add_node(&json!({"name": "worker-4"}))?,
+    ];
+    insta::assert_snapshot!(said.join("\n"), @"");
+
+    cluster.run_for(30 * second);
+    assert_eq!(cluster.list::<Node>("nodes")?.len(), 4);
+    Ok(())
+}
+
+#[test]
+fn a_fault_with_an_impossible_value_is_refused() -> Result<(), Error> {
+    let mut cluster = Cluster::builder().nodes(1).build()?;
+    let mut faults = cluster.session();
+    let refused = [
+        faults.trouble(&["worker-1"], &["kube-apiserver"], 1.0, Duration::ZERO),
+        faults.slow_cpu("kube-apiserver", f64::NAN),
+        faults.watch_delay("kube-scheduler", Duration::MAX),
+        faults.watch_drop("kube-scheduler", WatchBreaks::Every(Duration::ZERO), false),
+        faults.watch_drop("kube-scheduler", WatchBreaks::Share(0.0), false),
+        faults.fail_requests("deployment/web", 0.5, 200),
+        faults.registry_fault(None, RegistryFault::Slow(0)),
+    ];
+    insta::assert_snapshot!(refused.map(|result| result.unwrap_err().to_string()).join("\n"), @"");
+    assert!(cluster.account().faults.is_empty());
     Ok(())
 }

@@ -7,7 +7,8 @@ use std::path::Path;
 use artifacts::stored::Stored;
 use figures::chart_request::{self, Request};
 use figures::film_request;
-use wavetank::Cluster;
+use serde_json::json;
+use simulation::session::{Overrides, Session};
 use wavetank_engine::Fault;
 use wavetank_reports::Theme;
 use wavetank_reports::account::{Account, Steps, Target, WaitCause};
@@ -190,11 +191,12 @@ fn a_run_of_an_earlier_version_gets_the_values_that_its_account_lacks() {
 #[test]
 fn a_picture_goes_by_what_a_fault_does_and_not_by_its_label() {
     let picture = |label: &str, part: Fault| {
-        let mut cluster = Cluster::builder().nodes(2).build().unwrap();
-        cluster.session().begin_fault(label, vec![part]);
-        cluster.kubectl("get nodes").unwrap();
+        let mut session = Session::create(&json!({"nodes": 2}), &Overrides::default()).unwrap();
+        session.begin_fault(label, vec![part]);
+        session.start_kubectl(vec!["get".to_owned(), "nodes".to_owned()], None);
+        session.run_until(100_000_000);
         let request = Request { detail: Detail::High, ..Request::default() };
-        film_request::film(&request, cluster.session(), &Theme::light()).unwrap().animated_svg()
+        film_request::film(&request, &session, &Theme::light()).unwrap().animated_svg()
     };
 
     assert!(picture("storm", Fault::NoPower(0)).contains("no power"));

@@ -25,7 +25,7 @@ pub fn act(text: &str, step: &Value, host: &mut Host, shell: &mut Shell) -> Resu
         ["member", "stopped", ..] => stop(host, &[0], signal),
         ["member", "started", rest @ ..] => {
             let dir = rest.iter().skip_while(|word| **word != "--data-dir").nth(1);
-            let number = host.session.start_etcd(dir.unwrap_or(&"default.etcd"))?;
+            let number = host.session.start_etcd(dir.unwrap_or(&"default.etcd")).map_err(|error| error.to_string())?;
             healthy = Some(becomes_healthy(host, number, TIMEOUT));
         }
         [role @ ("leader" | "follower"), name, "killed" | "stopped", ..] => {
@@ -43,12 +43,12 @@ pub fn act(text: &str, step: &Value, host: &mut Host, shell: &mut Shell) -> Resu
             stop(host, &[number], signal);
         }
         ["member", name, "started", "again", ..] => {
-            let number = host.session.start_etcd(&format!("{name}.etcd"))?;
+            let number = host.session.start_etcd(&format!("{name}.etcd")).map_err(|error| error.to_string())?;
             healthy = Some(becomes_healthy(host, number, TIMEOUT));
         }
         ["old", "member", "started", "again", ..] => {
             let name = shell.variables.get("KILLED").cloned().unwrap_or_default();
-            let number = host.session.start_etcd(&format!("{name}.etcd"))?;
+            let number = host.session.start_etcd(&format!("{name}.etcd")).map_err(|error| error.to_string())?;
             healthy = Some(becomes_healthy(host, number, SHORT_TIMEOUT));
         }
         ["data", "dir", "of", name, "removed"] => {
@@ -69,8 +69,10 @@ pub fn act(text: &str, step: &Value, host: &mut Host, shell: &mut Shell) -> Resu
             }
         }
         ["members", "started", ..] => {
-            let started: Result<Vec<u8>, String> =
-                names(host).iter().map(|name| host.session.start_etcd(&format!("{name}.etcd"))).collect();
+            let started: Result<Vec<u8>, String> = names(host)
+                .iter()
+                .map(|name| host.session.start_etcd(&format!("{name}.etcd")).map_err(|error| error.to_string()))
+                .collect();
             healthy = Some(started?.into_iter().all(|number| becomes_healthy(host, number, TIMEOUT)));
         }
         ["leader", leader, "chosen", "follower", follower] => {
@@ -126,7 +128,7 @@ fn several(words: &[&str], signal: Signal, host: &mut Host, shell: &mut Shell) -
     let mut healthy = true;
     for number in &numbers {
         let name = host.session.world().etcd()[usize::from(*number)].name().to_string();
-        host.session.start_etcd(&format!("{name}.etcd"))?;
+        host.session.start_etcd(&format!("{name}.etcd")).map_err(|error| error.to_string())?;
     }
     for number in numbers {
         healthy &= becomes_healthy(host, number, TIMEOUT);

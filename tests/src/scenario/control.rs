@@ -73,7 +73,7 @@ impl Act {
 /// command.
 pub fn act(session: &mut Session, act: Act, process: &str, since: u64) -> Result<Option<Finished>, String> {
     if act == Act::Join {
-        session.add_node(&serde_json::json!({"name": process}))?;
+        session.add_node(&serde_json::json!({"name": process})).map_err(|error| error.to_string())?;
         return Ok(Some(Finished::default()));
     }
     let name = process;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use diagnostics::Diagnostic;
 use serde_json::Value;
 use simulation::session::{DiskSpeed, Nanos, Session};
 use wavetank_engine::faults::{DropWhen, FaultId};
@@ -103,7 +104,7 @@ pub enum Fault {
 impl Fault {
     /// Starts the fault. The error says that this is not possible now: a stopped process, for example, cannot be
     /// killed.
-    pub fn begin(&self, session: &mut Session) -> Result<String, String> {
+    pub fn begin(&self, session: &mut Session) -> Result<String, Diagnostic> {
         match self {
             Fault::Crash(process) => session.crash(process, false),
             Fault::Terminate(process) => session.crash(process, true),
@@ -150,7 +151,7 @@ impl Fault {
     }
 
     /// Ends the fault. The error says that it was not active.
-    pub fn end(&self, session: &mut Session) -> Result<String, String> {
+    pub fn end(&self, session: &mut Session) -> Result<String, Diagnostic> {
         match self {
             Fault::Crash(process) | Fault::Terminate(process) => session.restart(process),
             Fault::Hang(process) => session.resume(process),
@@ -205,7 +206,7 @@ impl Fault {
 }
 
 /// Ends all faults whose names have this prefix.
-fn over(session: &mut Session, name: &str) -> Result<String, String> {
+fn over(session: &mut Session, name: &str) -> Result<String, Diagnostic> {
     let faults = session.world().faults_in_force();
     let ids: Vec<FaultId> = faults.filter(|(_, other, _)| other.starts_with(name)).map(|(id, ..)| id).collect();
     Ok(session.end_faults(&ids).join("; "))

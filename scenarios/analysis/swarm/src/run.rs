@@ -257,7 +257,9 @@ impl Run {
                 demand.is_ok_and(|(demand, _)| self.session.set_demand(target, demand).is_ok())
             }
             Action::Begin(fault) => fault.begin(&mut self.session).is_ok(),
-            Action::Health { target, probe, answers } => self.health(target, probe, answers).is_ok(),
+            Action::Health { target, probe, answers } => {
+                Pods::read(target).is_ok_and(|pods| self.session.health(&[pods], probe, answers).is_ok())
+            }
             Action::Static { node, manifest, there: true } => self.session.static_pod(node, manifest).is_ok(),
             Action::Static { node, manifest, there: false } => {
                 let name = manifest["metadata"]["name"].as_str().unwrap_or_default();
@@ -310,11 +312,6 @@ impl Run {
         }
         self.type_in(&line.replace("{pod}", name), None);
         true
-    }
-
-    fn health(&mut self, target: &str, probe: &str, answers: &str) -> Result<String, String> {
-        let pods = Pods::parse(target)?;
-        self.session.health(&[pods], probe, answers)
     }
 
     fn webhook(&mut self, name: &str, how: &Value) {

@@ -4,6 +4,7 @@
 
 mod builder;
 mod error;
+mod faults;
 mod traffic;
 mod waiting;
 
@@ -12,7 +13,6 @@ use std::time::Duration;
 
 use script::words::{self, Program};
 use serde::de::DeserializeOwned;
-use simulation::assumptions::Assumption;
 use simulation::history::SETTLING;
 use simulation::kinds::kind_of;
 use simulation::session::stored::Prefix;
@@ -22,10 +22,12 @@ use wavetank_engine::objects::{Key, Kind, Object, json};
 use wavetank_reports::account::Account;
 
 pub use k8s_openapi;
+pub use simulation::assumptions::Assumption;
 pub use wavetank_reports::account;
 
 pub use self::builder::ClusterBuilder;
 pub use self::error::Error;
+pub use self::faults::{Faults, RegistryFault, WatchBreaks};
 pub use self::traffic::{Requests, Traffic};
 
 /// A simulated cluster. Its time is virtual, and passes only in [`kubectl`](Self::kubectl), [`apply`](Self::apply),
@@ -108,17 +110,17 @@ impl Cluster {
 
     /// Takes the power from `"node/worker-1"` or `"zone/a"`, or kills a process such as `"kube-scheduler"`.
     pub fn crash(&mut self, target: &str) -> Result<(), Error> {
-        self.session.crash(target, false).map(drop).map_err(Error::of_argument(target))
+        self.session().crash(target, false).map(drop)
     }
 
     /// Undoes a [`crash`](Self::crash).
     pub fn restart(&mut self, target: &str) -> Result<(), Error> {
-        self.session.restart(target).map(drop).map_err(Error::of_argument(target))
+        self.session().restart(target).map(drop)
     }
 
     /// Cuts the links between two nodes or processes, such as `"worker-1"` and `"kube-apiserver"`.
     pub fn partition(&mut self, one: &str, other: &str) -> Result<(), Error> {
-        self.session.cut(&[one], &[other], true).map(drop).map_err(Error::of_argument(&format!("{one}, {other}")))
+        self.session().cut(&[one], &[other], true).map(drop)
     }
 
     /// Ends all partitions.
@@ -168,11 +170,6 @@ impl Cluster {
         copy.take_assumptions()
     }
 
-    /// Everything else: slow disks, clock skew, new nodes, the trace.
-    pub fn session(&mut self) -> &mut Session {
-        &mut self.session
-    }
-
     fn list_steps(&self) -> Vec<(Nanos, String)> {
         let first = self.steps.first().is_none_or(|(at, _)| *at > 0).then(|| (0, "start".to_owned()));
         first.into_iter().chain(self.steps.iter().cloned()).collect()
@@ -216,7 +213,6 @@ impl fmt::Debug for Cluster {
     }
 }
 
-/// The namespace of a target, and the rest.
 fn typed<T: DeserializeOwned>(target: &str, object: &Object) -> Result<T, Error> {
     serde_json::from_value(json::to_json(object)).map_err(|source| Error::Type { target: target.to_owned(), source })
 }

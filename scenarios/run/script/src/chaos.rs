@@ -7,7 +7,7 @@
 use diagnostics::Diagnostic;
 use serde_json::Value;
 use simulation::hints;
-use simulation::session::{Actions, DiskSpeed, Nanos, Session};
+use simulation::session::{DiskSpeed, Nanos, Session};
 use wavetank_engine::kernel::{Duration, Rng};
 use wavetank_engine::process::Process;
 use wavetank_engine::setup::Setup;
@@ -163,16 +163,17 @@ impl ChaosFault {
     pub fn begin(&self, session: &mut Session) -> Result<String, Diagnostic> {
         let name = self.target.as_str();
         match self.kind {
-            Kind::Node | Kind::Zone | Kind::Kubelet | Kind::Etcd => Actions::of(session).crash(name, false),
-            Kind::ApiServer | Kind::Scheduler | Kind::ControllerManager => Actions::of(session).crash(name, false),
+            Kind::Node | Kind::Zone | Kind::Kubelet | Kind::Etcd => session.crash(name, false),
+            Kind::ApiServer | Kind::Scheduler | Kind::ControllerManager => session.crash(name, false),
             Kind::Link => {
                 let setup = session.world().setup().clone();
                 let servers: Vec<String> = api_servers(&setup).collect();
                 let servers: Vec<&str> = servers.iter().map(String::as_str).collect();
-                Actions::of(session).cut(&[name], &servers, true)
+                session.cut(&[name], &servers, true)
             }
-            Kind::DiskSlow => Actions::of(session)
-                .disk(name, DiskSpeed { fsync: Some(Duration::from_nanos(self.fsync)), bandwidth: None }),
+            Kind::DiskSlow => {
+                session.disk(name, DiskSpeed { fsync: Some(Duration::from_nanos(self.fsync)), bandwidth: None })
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Commands for a running cluster, from another terminal.
 
+use diagnostics::Diagnostic;
 use simulation::duration;
 use simulation::session::{Nanos, Session};
 
@@ -30,7 +31,7 @@ impl Live {
         let (verb, rest) = command.trim().split_once(' ').unwrap_or((command.trim(), ""));
         let rest = rest.trim();
         let now = self.session.now();
-        let on_session: fn(&mut Session, &str) -> Result<String, String> = match verb {
+        let on_session: fn(&mut Session, &str) -> Result<String, Diagnostic> = match verb {
             "crash" => |session, name| session.crash(name, false),
             "terminate" => |session, name| session.crash(name, true),
             "restart" => Session::restart,
@@ -78,7 +79,7 @@ impl Live {
         if rest.is_empty() && verb != "heal" {
             return Err(format!("`{verb}` needs a name, such as `{verb} node/worker-1`"));
         }
-        let done = on_session(&mut self.session, rest)?;
+        let done = on_session(&mut self.session, rest).map_err(|error| error.to_string())?;
         if let Some(recording) = &mut self.recording {
             recording.ordered(now, verb, if verb == "heal" { &[] } else { std::slice::from_ref(&rest) });
         }

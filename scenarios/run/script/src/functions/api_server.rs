@@ -1,7 +1,6 @@
 //! The API servers: their size, pods that are their clients, and certificates that expire.
 
 use rhai::{Dynamic, Engine, Map};
-use simulation::session::Actions;
 use simulation::transcript::Kind;
 use wavetank_engine::world::ApiClientsFigures;
 
@@ -54,7 +53,7 @@ const API_SERVER: Function = Function {
     arity: 1..=1,
     ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::HandleOnly), |call| {
         let size = to_json(call.arg(0)?).map_err(Problem::new)?;
-        begin(call, |session| Actions::of(session).resize_api_servers(&size))
+        begin(call, |session| session.resize_api_servers(&size))
     })
 };
 
@@ -71,7 +70,7 @@ const CERTIFICATES_EXPIRE: Function = Function {
     arity: 1..=1,
     ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::HandleOnly), |call| {
         let after = call.duration(0)?;
-        begin(call, |session| Actions::of(session).expire_certificates(after))
+        begin(call, |session| session.expire_certificates(after))
     })
 };
 
@@ -108,7 +107,7 @@ fn api_clients(call: &Call<'_>) -> Fallible<Dynamic> {
     let target = call.target_text(0, "target")?;
     let asked = to_json(call.arg(1)?).map_err(Problem::new)?;
     let mut host = borrow(call.host);
-    let (group, text) = Actions::of(host.session()?).start_api_clients(&target, &asked).map_err(Problem::of)?;
+    let (group, text) = host.session()?.start_api_clients(&target, &asked).map_err(Problem::of)?;
     host.say(Kind::Fault, &format!("↯ clients#{}: {text}", group + 1))?;
     Ok(Dynamic::from(ClientsHandle { cluster: ClusterNumber::of_latest(host.session()?), group }))
 }

@@ -1,7 +1,5 @@
 //! Devices that fail.
 
-use simulation::session::Actions;
-
 use super::endings::begin;
 use super::{Chapter, Function, Receiver, Repair, Returns};
 
@@ -21,6 +19,6 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::Heal), |call| {
         let node = call.target_text(0, "node")?;
         let device = call.text(1, "device")?;
-        begin(call, |session| Actions::of(session).break_device(&node, &device))
+        begin(call, |session| session.break_device(&node, &device))
     })
 }];

@@ -3,7 +3,7 @@
 use command_line::tools;
 use rhai::Dynamic;
 use simulation::hints;
-use simulation::session::{Actions, Exit, Nanos, ProcessId};
+use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 
 use super::commands::{foreground, launch, read, result, run_for};
@@ -241,7 +241,7 @@ fn finish(call: &Call<'_>, process: Option<ProcessId>, mut exit: Exit, tools: &[
 fn etcd_start(call: &Call<'_>) -> Fallible<Dynamic> {
     let dir = call.text(0, "data directory")?;
     let mut host = borrow(call.host);
-    let number = Actions::of(host.session()?).start_etcd(&dir).map_err(Problem::of)?;
+    let number = host.session()?.start_etcd(&dir).map_err(Problem::of)?;
     host.say(Kind::Output, &format!("(etcd-{number} is started on {dir})"))?;
     Ok(Dynamic::UNIT)
 }

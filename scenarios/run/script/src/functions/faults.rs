@@ -2,7 +2,7 @@
 
 use diagnostics::Diagnostic;
 use rhai::{Dynamic, ImmutableString};
-use simulation::session::{Actions, Session};
+use simulation::session::Session;
 use simulation::spec;
 use simulation::transcript::Kind;
 use wavetank_engine::faults::DropWhen;
@@ -283,7 +283,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 fn crash(call: &Call<'_>) -> Fallible<Dynamic> {
-    begin(call, each(call, |session, name| Actions::of(session).crash(name, false))?)
+    begin(call, each(call, |session, name| session.crash(name, false))?)
 }
 
 fn leader(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -293,12 +293,12 @@ fn leader(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 fn terminate(call: &Call<'_>) -> Fallible<Dynamic> {
-    begin(call, each(call, |session, name| Actions::of(session).crash(name, true))?)
+    begin(call, each(call, |session, name| session.crash(name, true))?)
 }
 
 fn restart(call: &Call<'_>) -> Fallible<Dynamic> {
     let hint = "it undoes `crash`; to replace running pods, use kubectl(\"rollout restart …\")";
-    revive(call, hint, || act(call, each(call, |session, name| Actions::of(session).restart(name))?))
+    revive(call, hint, || act(call, each(call, |session, name| session.restart(name))?))
 }
 
 fn reconfigure(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -307,15 +307,15 @@ fn reconfigure(call: &Call<'_>) -> Fallible<Dynamic> {
     if borrow(call.host).session()?.world().setup().like.is_some() {
         super::terminal::open(call)?;
     }
-    act(call, |session| Actions::of(session).reconfigure(&texts(&processes), &settings))
+    act(call, |session| session.reconfigure(&texts(&processes), &settings))
 }
 
 fn hang(call: &Call<'_>) -> Fallible<Dynamic> {
-    begin(call, each(call, |session, name| Actions::of(session).hang(name))?)
+    begin(call, each(call, |session, name| session.hang(name))?)
 }
 
 fn resume(call: &Call<'_>) -> Fallible<Dynamic> {
-    revive(call, "it undoes only `hang`", || act(call, each(call, |session, name| Actions::of(session).resume(name))?))
+    revive(call, "it undoes only `hang`", || act(call, each(call, |session, name| session.resume(name))?))
 }
 
 /// For a process that needs no repair the session has an error, and for pods it has none.
@@ -334,7 +334,7 @@ fn add_node(call: &Call<'_>) -> Fallible<Dynamic> {
     } else {
         return Err(call.wrong("node", "a name or a map like #{ name: \"worker-4\" }", node).into());
     };
-    act(call, |session| Actions::of(session).add_node(&value))
+    act(call, |session| session.add_node(&value))
 }
 
 /// An action for each of the processes named by the first argument.
@@ -358,8 +358,7 @@ fn disk(call: &Call<'_>) -> Fallible<Dynamic> {
         simulation::session::DiskSpeed { fsync: Some(Duration::from_nanos(call.duration(1)?)), bandwidth: None }
     };
     begin(call, |session| {
-        let texts: Result<Vec<String>, Diagnostic> =
-            members.iter().map(|member| Actions::of(session).disk(member, speed)).collect();
+        let texts: Result<Vec<String>, Diagnostic> = members.iter().map(|member| session.disk(member, speed)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -367,13 +366,13 @@ fn disk(call: &Call<'_>) -> Fallible<Dynamic> {
 fn partition(call: &Call<'_>) -> Fallible<Dynamic> {
     let these = names(call, 0)?;
     let those = names(call, 1)?;
-    begin(call, |session| Actions::of(session).cut(&texts(&these), &texts(&those), true))
+    begin(call, |session| session.cut(&texts(&these), &texts(&those), true))
 }
 
 fn cut(call: &Call<'_>) -> Fallible<Dynamic> {
     let from = names(call, 0)?;
     let to = names(call, 1)?;
-    begin(call, |session| Actions::of(session).cut(&texts(&from), &texts(&to), false))
+    begin(call, |session| session.cut(&texts(&from), &texts(&to), false))
 }
 
 fn packet_loss(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -389,7 +388,7 @@ fn packet_loss(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     let trouble = Trouble { loss, delay: Duration::ZERO };
     let what = format!("{} % packet loss", (loss * 1e6).round() / 1e4);
-    begin(call, |session| Actions::of(session).trouble(&texts(&these), &texts(&those), trouble, &what))
+    begin(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
 }
 
 fn slow_link(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -398,7 +397,7 @@ fn slow_link(call: &Call<'_>) -> Fallible<Dynamic> {
     let delay = call.duration(2)?;
     let trouble = Trouble { loss: 0.0, delay: Duration::from_nanos(delay) };
     let what = format!("slow link (+{})", simulation::duration::text(delay));
-    begin(call, |session| Actions::of(session).trouble(&texts(&these), &texts(&those), trouble, &what))
+    begin(call, |session| session.trouble(&texts(&these), &texts(&those), trouble, &what))
 }
 
 fn slow_cpu(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -410,13 +409,13 @@ fn slow_cpu(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     begin(call, |session| {
         let texts: Result<Vec<String>, Diagnostic> =
-            servers.iter().map(|name| Actions::of(session).slow_cpu(name, number)).collect();
+            servers.iter().map(|name| session.slow_cpu(name, number)).collect();
         Ok(texts?.join("\n"))
     })
 }
 
 fn full_disk(call: &Call<'_>) -> Fallible<Dynamic> {
-    begin(call, each(call, |session, name| Actions::of(session).full_disk(name))?)
+    begin(call, each(call, |session, name| session.full_disk(name))?)
 }
 
 /// A length of time with a sign. [ns]
@@ -439,7 +438,7 @@ fn clock_skew(call: &Call<'_>) -> Fallible<Dynamic> {
     let by = offset(call)?;
     begin(call, |session| {
         let texts: Result<Vec<String>, Diagnostic> =
-            processes.iter().map(|name| Actions::of(session).clock_skew(name, by)).collect();
+            processes.iter().map(|name| session.clock_skew(name, by)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -449,7 +448,7 @@ fn watch_delay(call: &Call<'_>) -> Fallible<Dynamic> {
     let delay = Duration::from_nanos(call.duration(1)?);
     begin(call, |session| {
         let texts: Result<Vec<String>, Diagnostic> =
-            clients.iter().map(|name| Actions::of(session).watch_delay(name, delay)).collect();
+            clients.iter().map(|name| session.watch_delay(name, delay)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -480,7 +479,7 @@ fn watch_drop(call: &Call<'_>) -> Fallible<Dynamic> {
     };
     begin(call, |session| {
         let texts: Result<Vec<String>, Diagnostic> =
-            clients.iter().map(|name| Actions::of(session).watch_drop(name, when, expired)).collect();
+            clients.iter().map(|name| session.watch_drop(name, when, expired)).collect();
         Ok(texts?.join("\n"))
     })
 }

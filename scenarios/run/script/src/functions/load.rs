@@ -1,7 +1,7 @@
 //! Load: clients that write at a rate, the work that pods are given, and the metrics that autoscalers read.
 
 use rhai::{Dynamic, Engine, Map};
-use simulation::session::{Actions, LoadFigures};
+use simulation::session::LoadFigures;
 use simulation::spec;
 use simulation::transcript::Kind;
 
@@ -169,7 +169,7 @@ fn metric(call: &Call<'_>, target: Option<&str>) -> Fallible<Dynamic> {
     super::faults::act(call, |session| {
         let metric = spec::metric::metric(&name, &value, session.folder())?;
         let words = metric.amount.words.clone();
-        let readers = Actions::of(session).set_metric(target, metric)?;
+        let readers = session.set_metric(target, metric)?;
         let what =
             target.map_or_else(|| format!("external metric {name}"), |target| format!("metric {name} of {target}"));
         Ok(format!("{what}: {words}; {readers}"))

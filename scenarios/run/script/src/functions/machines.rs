@@ -2,7 +2,6 @@
 
 use diagnostics::Diagnostic;
 use rhai::{Dynamic, ImmutableString};
-use simulation::session::Actions;
 use simulation::session::effects::Request;
 use simulation::spec;
 use wavetank_engine::registry::{Trouble, full_name};
@@ -291,7 +290,7 @@ fn pressure(call: &Call<'_>) -> Fallible<Dynamic> {
     let left = spec::kubelet::pressure(&value).map_err(Problem::of)?;
     begin(call, |session| {
         let texts: Result<Vec<String>, Diagnostic> =
-            nodes.iter().map(|node| Actions::of(session).node_pressure(node, &left)).collect();
+            nodes.iter().map(|node| session.node_pressure(node, &left)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -299,8 +298,7 @@ fn pressure(call: &Call<'_>) -> Fallible<Dynamic> {
 fn pod_network_down(call: &Call<'_>) -> Fallible<Dynamic> {
     let nodes = names(call, 0)?;
     begin(call, |session| {
-        let texts: Result<Vec<String>, Diagnostic> =
-            nodes.iter().map(|node| Actions::of(session).pod_network_down(node)).collect();
+        let texts: Result<Vec<String>, Diagnostic> = nodes.iter().map(|node| session.pod_network_down(node)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -311,7 +309,7 @@ fn relief(call: &Call<'_>) -> Fallible<Dynamic> {
     tidy_up(call, || {
         act(call, |session| {
             let texts: Result<Vec<String>, Diagnostic> =
-                nodes.iter().map(|node| Actions::of(session).node_pressure(node, &nothing)).collect();
+                nodes.iter().map(|node| session.node_pressure(node, &nothing)).collect();
             Ok(texts?.join("\n"))
         })
     })
@@ -320,8 +318,7 @@ fn relief(call: &Call<'_>) -> Fallible<Dynamic> {
 fn shutdown(call: &Call<'_>) -> Fallible<Dynamic> {
     let nodes = node_names(call)?;
     begin(call, |session| {
-        let texts: Result<Vec<String>, Diagnostic> =
-            nodes.iter().map(|node| Actions::of(session).shut_down(node)).collect();
+        let texts: Result<Vec<String>, Diagnostic> = nodes.iter().map(|node| session.shut_down(node)).collect();
         Ok(texts?.join("\n"))
     })
 }
@@ -340,17 +337,17 @@ fn static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
             _ => return Err(Problem::new("the manifest of a static pod must be one YAML document").into()),
         }
     };
-    act(call, |session| Actions::of(session).static_pod(&node, &value))
+    act(call, |session| session.static_pod(&node, &value))
 }
 
 fn restore_static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
     let node = call.target_text(0, "node")?;
     let name = call.text(1, "pod")?;
-    act(call, |session| Actions::of(session).restore_static_pod(&node, &name))
+    act(call, |session| session.restore_static_pod(&node, &name))
 }
 
 fn remove_static_pod(call: &Call<'_>) -> Fallible<Dynamic> {
     let node = call.target_text(0, "node")?;
     let name = call.text(1, "pod")?;
-    begin(call, |session| Actions::of(session).remove_static_pod(&node, &name))
+    begin(call, |session| session.remove_static_pod(&node, &name))
 }

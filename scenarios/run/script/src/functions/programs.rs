@@ -1,7 +1,7 @@
 //! The programs in the containers: answers to probes, output, results of commands.
 
 use rhai::{Array, Dynamic};
-use simulation::session::{Actions, Pods};
+use simulation::session::Pods;
 use wavetank_engine::objects::Uid;
 
 use super::endings::begin;
@@ -112,7 +112,7 @@ fn health(call: &Call<'_>) -> Fallible<Dynamic> {
     let pods = pods(call)?;
     let probe = call.text(1, "probe")?;
     let outcome = call.text(2, "outcome")?;
-    begin(call, |session| Actions::of(session).health(&pods, &probe, &outcome))
+    begin(call, |session| session.health(&pods, &probe, &outcome))
 }
 
 fn fail_requests(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -139,7 +139,7 @@ fn prints(call: &Call<'_>) -> Fallible<Dynamic> {
     let container = if call.args.len() > 2 { Some(call.text(1, "container")?) } else { None };
     let text = call.text(call.args.len() - 1, "text")?;
     let mut host = borrow(call.host);
-    let printed = Actions::of(host.session()?).prints(&pods, container.as_deref(), &text);
+    let printed = host.session()?.prints(&pods, container.as_deref(), &text);
     printed.map_err(Problem::of)?;
     Ok(Dynamic::UNIT)
 }
@@ -147,7 +147,7 @@ fn prints(call: &Call<'_>) -> Fallible<Dynamic> {
 fn kill_container(call: &Call<'_>) -> Fallible<Dynamic> {
     let pods = pods(call)?;
     let container = if call.args.len() > 1 { Some(call.text(1, "container")?) } else { None };
-    begin(call, |session| Actions::of(session).kill_container(&pods, container.as_deref()))
+    begin(call, |session| session.kill_container(&pods, container.as_deref()))
 }
 
 fn on_exec(call: &Call<'_>) -> Fallible<Dynamic> {

@@ -1,9 +1,9 @@
 //! Requests of users to Services.
 
 use rhai::{Array, Dynamic, Engine, Map};
+use simulation::session::Session;
 use simulation::session::effects::Record;
 use simulation::session::traffic::LossWindow;
-use simulation::session::{Actions, Session};
 use simulation::spec;
 use simulation::transcript::Kind;
 use wavetank_engine::kernel::Duration;
@@ -171,7 +171,7 @@ fn calls(call: &Call<'_>) -> Fallible<Dynamic> {
     let session = host.session()?;
     let spec = spec::work::calls(&value, session.folder()).map_err(Problem::of)?;
     let words = spec.words();
-    let number = Actions::of(session).start_calls(&from, &to, spec).map_err(Problem::of)?;
+    let number = session.start_calls(&from, &to, spec).map_err(Problem::of)?;
     host.say(Kind::Fault, &format!("⇉ {from} calls {to}: {words}"))?;
     Ok(Dynamic::from(TrafficHandle { cluster: ClusterNumber::of_latest(host.session()?), number }))
 }
@@ -183,7 +183,7 @@ fn traffic(call: &Call<'_>) -> Fallible<Dynamic> {
     let session = host.session()?;
     let spec = spec::traffic::traffic(&value, session.folder()).map_err(Problem::of)?;
     let words = spec::traffic::words(&spec);
-    let number = Actions::of(session).start_traffic(&target, spec).map_err(Problem::of)?;
+    let number = session.start_traffic(&target, spec).map_err(Problem::of)?;
     let name = session.flows().get(number).map(|flow| flow.spec.name.to_string()).unwrap_or_default();
     host.say(Kind::Fault, &format!("⇉ traffic {name} → {target}: {words}"))?;
     Ok(Dynamic::from(TrafficHandle { cluster: ClusterNumber::of_latest(host.session()?), number }))

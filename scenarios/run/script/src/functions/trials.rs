@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use simulation::hints::did_you_mean;
 use simulation::policy::pattern;
 use simulation::session::trials::{Trial, TrialTargets};
-use simulation::session::{Actions, Nanos, Session};
+use simulation::session::{Nanos, Session};
 use simulation::spec::drain::DrainSpec;
 use simulation::target::Target;
 use simulation::transcript::Kind;
@@ -281,9 +281,9 @@ fn lose_crowded_nodes(call: &Call<'_>) -> Fallible<()> {
     if crowded.is_empty() {
         return Ok(());
     }
-    crowded.iter().try_for_each(|node| act(call, |session| Actions::of(session).crash(node, false)))?;
+    crowded.iter().try_for_each(|node| act(call, |session| session.crash(node, false)))?;
     pass_to(call, now(call) + MINUTE)?;
-    crowded.iter().try_for_each(|node| act(call, |session| Actions::of(session).restart(node)))?;
+    crowded.iter().try_for_each(|node| act(call, |session| session.restart(node)))?;
     wait_until_complete(call, &workloads, MOVE)
 }
 
@@ -302,7 +302,7 @@ fn wait_until_complete(call: &Call<'_>, workloads: &[Subject], limit: Nanos) -> 
 fn add_node(call: &Call<'_>, mut node: Value, prefix: &str) -> Fallible<String> {
     let name = with_session(call, |session| format!("trial-{prefix}-{}", session.world().setup().nodes.len() + 1))?;
     node["name"] = name.as_str().into();
-    act(call, |session| Actions::of(session).add_node(&node))?;
+    act(call, |session| session.add_node(&node))?;
     Ok(name)
 }
 

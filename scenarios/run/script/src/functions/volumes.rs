@@ -2,7 +2,6 @@
 
 use rhai::Dynamic;
 use serde_json::{Map, Value};
-use simulation::session::Actions;
 use simulation::spec::volumes::read_growth;
 use wavetank_engine::kernel::Duration;
 
@@ -54,7 +53,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         arity: 1..=1,
         ..Function::new(Chapter::OtherFaults, Returns::Fault(Repair::Heal), |call| {
             let what = call.target_text(0, "claim or server")?;
-            begin(call, |session| Actions::of(session).break_volume_server(&what))
+            begin(call, |session| session.break_volume_server(&what))
         })
     },
     Function {
@@ -83,7 +82,7 @@ fn grow(call: &Call<'_>) -> Fallible<Dynamic> {
         options = map;
     }
     let spec = read_growth(&rate, &options).map_err(Problem::of)?;
-    begin(call, |session| Actions::of(session).grow_volume(&target, &spec))
+    begin(call, |session| session.grow_volume(&target, &spec))
 }
 
 fn state_files(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -96,5 +95,5 @@ fn state_files(call: &Call<'_>) -> Fallible<Dynamic> {
     if each.is_some_and(|each| each > MAX_TIME_PER_FILE) {
         return Err(call.wrong("time for each file", "at most 1s", call.arg(2)?).into());
     }
-    act(call, |session| Actions::of(session).set_volume_files(&claim, count.unsigned_abs(), each))
+    act(call, |session| session.set_volume_files(&claim, count.unsigned_abs(), each))
 }

@@ -1,7 +1,6 @@
 //! Admission webhooks: functions of the script that the API server calls for requests.
 
 use rhai::Dynamic;
-use simulation::session::Actions;
 use simulation::session::effects::Request;
 use simulation::spec::webhooks as spec;
 use simulation::transcript::Kind;
@@ -109,19 +108,19 @@ fn webhook(call: &Call<'_>) -> Fallible<Dynamic> {
 
 fn webhook_down(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
-    begin_with(call, "", |session| Actions::of(session).webhook_down(&name))
+    begin_with(call, "", |session| session.webhook_down(&name))
 }
 
 fn webhook_slow(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
     let latency = call.duration(1)?;
-    begin_with(call, "", |session| Actions::of(session).webhook_slow(&name, latency))
+    begin_with(call, "", |session| session.webhook_slow(&name, latency))
 }
 
 fn webhook_up(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?;
     let mut host = borrow(call.host);
-    let text = Actions::of(host.session()?).webhook_up(&name).map_err(Problem::of)?;
+    let text = host.session()?.webhook_up(&name).map_err(Problem::of)?;
     host.say(Kind::Fault, &text)?;
     Ok(Dynamic::UNIT)
 }

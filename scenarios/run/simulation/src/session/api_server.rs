@@ -11,7 +11,7 @@ use wavetank_engine::protocol::user::User;
 use wavetank_engine::world::CERTIFICATE_LIFETIME;
 
 use super::endings::Part;
-use super::{Actions, Nanos, Session};
+use super::{Nanos, Session};
 use crate::{duration, kinds, spec};
 
 /// The changes of the API servers' size that have not been ended.
@@ -34,31 +34,37 @@ impl Session {
         let uids = server.and_then(|server| server.flow_of(user.as_ref(), &words, self.world.setup()));
         uids.iter().flatten().map(ToString::to_string).collect()
     }
-}
 
-impl Actions<'_> {
+    /// Makes each pod of a target a client of the API. Returns the number of the group, and a description.
+    ///
+    /// # Errors
+    /// When there is no such workload or namespace, or `asked` is wrong.
     pub fn start_api_clients(&mut self, target: &str, asked: &Value) -> Result<(u8, String), Diagnostic> {
-        let workload = self.session.pods_or_controller("api_clients", target)?;
-        let custom = self.session.custom_kinds();
+        let workload = self.pods_or_controller("api_clients", target)?;
+        let custom = self.custom_kinds();
         let spec = spec::api_server::clients(asked, workload, |resource| kinds::kind_of(resource, &custom))?;
         if !spec.namespace.is_empty() {
-            self.session.check_exists("namespace", Kind::Namespace, &Key::new("", &spec.namespace))?;
+            self.check_exists("namespace", Kind::Namespace, &Key::new("", &spec.namespace))?;
         }
         let plural = spec.kind.plural();
         let does = match spec.every {
             Some(every) => format!("lists {plural} every {}", duration::text(every.as_nanos())),
             None => format!("keeps a cache of {plural}"),
         };
-        let group = self.session.world.start_api_clients(spec).map_err(|error| error.to_string())?;
+        let group = self.world.start_api_clients(spec).map_err(|error| error.to_string())?;
         Ok((group, format!("each pod of {target} {does}")))
     }
 
+    /// Changes the size of all API servers at once. Returns a description.
+    ///
+    /// # Errors
+    /// When `size` is wrong.
     pub fn resize_api_servers(&mut self, size: &Value) -> Result<String, Diagnostic> {
-        let before = self.session.world.setup().api_server;
-        self.session.world.resize_api_servers(spec::api_server::size(size, before)?);
+        let before = self.world.setup().api_server;
+        self.world.resize_api_servers(spec::api_server::size(size, before)?);
 
-        let number = self.session.endings.start_numbered(Part::Resize);
-        let resizes = &mut self.session.endings.resizes;
+        let number = self.endings.start_numbered(Part::Resize);
+        let resizes = &mut self.endings.resizes;
         if resizes.active.is_empty() {
             resizes.original = before;
         }
@@ -68,13 +74,13 @@ impl Actions<'_> {
 
     /// Takes back one change of the size. The other changes stay, whether they are earlier or later.
     pub(super) fn end_resize(&mut self, number: u64) -> Option<String> {
-        let resizes = &mut self.session.endings.resizes;
+        let resizes = &mut self.endings.resizes;
         let ended = resizes.active.remove(&number)?;
         let mut size = resizes.original;
         for settings in resizes.active.values() {
             size = spec::api_server::size(settings, size).expect("the settings were valid when they were given");
         }
-        self.session.world.resize_api_servers(size);
+        self.world.resize_api_servers(size);
         Some(format!("ended: {}", describe_size(&ended)))
     }
 
@@ -83,15 +89,15 @@ impl Actions<'_> {
         if after > CERTIFICATE_LIFETIME.as_nanos() {
             return Err(Diagnostic::new("certificates are valid for at most one year, 8760h"));
         }
-        self.session.world.expire_certificates(Duration::from_nanos(after));
-        self.session.endings.expiry = Some(self.session.endings.start_numbered(Part::Expiry));
+        self.world.expire_certificates(Duration::from_nanos(after));
+        self.endings.expiry = Some(self.endings.start_numbered(Part::Expiry));
         Ok(format!("the certificates of the control plane expire in {}", duration::text(after)))
     }
 
     /// Does nothing if a later expiry has replaced this one.
     pub(super) fn end_expiry(&mut self, number: u64) -> Option<String> {
-        self.session.endings.expiry.take_if(|latest| *latest == number)?;
-        self.session.world.expire_certificates(CERTIFICATE_LIFETIME);
+        self.endings.expiry.take_if(|latest| *latest == number)?;
+        self.world.expire_certificates(CERTIFICATE_LIFETIME);
         Some("the certificates of the control plane are valid for another year".to_owned())
     }
 }

@@ -6,16 +6,21 @@ use diagnostics::Diagnostic;
 use wavetank_engine::objects::Key;
 use wavetank_engine::traffic::{Call, Flow};
 
-use super::Actions;
+use super::Session;
 use super::traffic::service_named;
 use crate::spec::work::CallSpec;
 
-impl Actions<'_> {
+impl Session {
+    /// Lets the pods of a Service such as `service/web` call another for the requests that they handle; returns the
+    /// number of the flow.
+    ///
+    /// # Errors
+    /// When there is no such Service, requests cannot come to the second, or its calls lead back to the first.
     pub fn start_calls(&mut self, from: &str, to: &str, spec: CallSpec) -> Result<usize, Diagnostic> {
         let caller = service_named(from)?;
         let callee = service_named(to)?;
-        self.session.find_service(&caller)?;
-        if reached(&self.session.flows(), &callee).contains(&caller) {
+        self.find_service(&caller)?;
+        if reached(&self.flows(), &callee).contains(&caller) {
             return Err(Diagnostic::new(format!(
                 "the calls of `{}` would lead back to it in a cycle, so no request would ever finish",
                 caller.name
@@ -24,7 +29,7 @@ impl Actions<'_> {
         let CallSpec { mut traffic, fraction, optional } = spec;
         traffic.name.get_or_insert_with(|| format!("{}-{}", caller.name, callee.name));
         let number = self.start_traffic(to, traffic)?;
-        self.session.world.make_calls(number as u32, Call { from: caller, fraction, optional });
+        self.world.make_calls(number as u32, Call { from: caller, fraction, optional });
         Ok(number)
     }
 }

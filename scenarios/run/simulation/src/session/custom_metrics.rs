@@ -8,8 +8,8 @@ use wavetank_engine::assumption::object_name;
 use wavetank_engine::objects::{Key, Kind, Name};
 use wavetank_engine::protocol::custom_metrics::{CustomMetrics, Described, Query, Series};
 
+use super::Session;
 use super::effects::{self, Request};
-use super::{Actions, Session};
 use crate::spec::metric::MetricSpec;
 use crate::target::Target;
 use crate::{hints, kinds};
@@ -59,23 +59,26 @@ impl Session {
         }
         (readers, hints::did_you_mean(&name, names.iter().map(String::as_str)))
     }
-}
 
-impl Actions<'_> {
+    /// Sets a series of an external metric, or with a `target` of a custom metric. Returns which autoscalers read it,
+    /// in words.
+    ///
+    /// # Errors
+    /// When there is no such object.
     pub fn set_metric(&mut self, target: Option<&str>, metric: MetricSpec) -> Result<String, Diagnostic> {
         let (namespace, object) = match target {
             Some(target) => {
-                let (namespace, object) = self.session.described(target, metric.namespace.as_deref())?;
+                let (namespace, object) = self.described(target, metric.namespace.as_deref())?;
                 (Some(namespace), Some(object))
             }
             None => (metric.namespace.as_deref().map(Name::from), None),
         };
         let series =
             Series { metric: metric.name, namespace, object, labels: metric.labels, curve: metric.amount.curve };
-        self.session.world.set_custom_metric(&series);
-        let (readers, hint) = self.session.readers(series.clone());
+        self.world.set_custom_metric(&series);
+        let (readers, hint) = self.readers(series.clone());
         if readers.is_empty() {
-            effects::note(self.session, Request::Metric(Box::new(series)));
+            effects::note(self, Request::Metric(Box::new(series)));
         }
         Ok(match (readers.len(), hint) {
             (0, None) => "no autoscaler reads it so far".to_owned(),

@@ -4,16 +4,16 @@ use diagnostics::Diagnostic;
 use objects::{Kind, devices};
 use wavetank_engine::faults::Fault;
 
-use super::Actions;
+use super::Session;
 use crate::hints;
 
 /// Number of devices that a hint names.
 const NAMED: usize = 8;
 
-impl Actions<'_> {
+impl Session {
     pub fn break_device(&mut self, node: &str, device: &str) -> Result<String, Diagnostic> {
-        let (index, node) = self.session.node(node)?;
-        let world = &self.session.world;
+        let (index, node) = self.node(node)?;
+        let world = &self.world;
         // The slices of a new node may not be published yet.
         let described = world.setup().nodes[index as usize].devices.iter().flat_map(|all| all.list_slices(&node));
         let published = world.objects(Kind::RESOURCE_SLICE);
@@ -33,9 +33,9 @@ impl Actions<'_> {
             return Err(Diagnostic::new(format!("{node} has no device `{device}`")).with_plain_hint(hint));
         }
         let fault = Fault::Device { node: index, name: device.into() };
-        self.session.replace(|part| *part == fault);
+        self.replace(|part| *part == fault);
         let label = format!("device {device} of {node} has failed");
-        self.session.begin_fault_of(&[&format!("{device} of {node}")], &label, vec![fault]);
+        self.begin_fault_of(&[&format!("{device} of {node}")], &label, vec![fault]);
         Ok(label)
     }
 }

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use wavetank_engine::faults::FaultId;
 use wavetank_engine::objects::Name;
 
+use super::Session;
 use super::api_server::Resizes;
 use super::programs::ProbeSetting;
 use super::real_controllers::Supervisor;
-use super::{Actions, Session};
 
 /// What some calls have started. It is valid for their session, and for copies that are made afterwards.
 #[derive(Clone, Debug, Default)]
@@ -93,8 +93,8 @@ impl Session {
                 Part::Fault(id) => faults.push(id),
                 Part::Probes(number) => lines.extend(self.end_health(number)),
                 Part::Removal(number) => lines.extend(self.end_removal(number)),
-                Part::Resize(number) => lines.extend(Actions::of(self).end_resize(number)),
-                Part::Expiry(number) => lines.extend(Actions::of(self).end_expiry(number)),
+                Part::Resize(number) => lines.extend(self.end_resize(number)),
+                Part::Expiry(number) => lines.extend(self.end_expiry(number)),
                 Part::Write(number) => lines.extend(Supervisor::of(self).end_write_fault(number)),
             }
         }

@@ -11,7 +11,7 @@ use super::etcdctl::Etcdctl;
 use super::faults::DOWN;
 use super::machine::{self, Machine};
 use super::process::{Program, Wake};
-use super::{Actions, ProcessId, Session, unix};
+use super::{ProcessId, Session, unix};
 
 /// How a member's process is stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -139,13 +139,12 @@ impl Session {
             self.timers.insert((at, process, running.wake));
         }
     }
-}
 
-impl Actions<'_> {
+    /// Starts a member on the data directory `dir` and returns its number. The error is shown to the user.
     pub fn start_etcd(&mut self, dir: &str) -> Result<u8, Diagnostic> {
-        let number = self.session.machine.install(dir, &mut self.session.world)?;
-        self.session.world.etcd_event(number, EtcdEvent::Started);
-        self.session.world.fault_ended(&format!("etcd-{number}{DOWN}"));
+        let number = self.machine.install(dir, &mut self.world)?;
+        self.world.etcd_event(number, EtcdEvent::Started);
+        self.world.fault_ended(&format!("etcd-{number}{DOWN}"));
         Ok(number)
     }
 }

@@ -13,11 +13,11 @@ use wavetank_engine::process::Process;
 use wavetank_engine::setup::NodeSpec;
 use wavetank_reports::account::{self, FaultKind};
 
+use super::Session;
 use super::effects::{self, Request};
 use super::endings::Part;
 use super::observer::faults::{FaultRegister, description, target_at, targets_by_kind};
 use super::places::{ETCD, NODE, find_endpoints};
-use super::{Actions, Session};
 use crate::duration::text as time;
 use crate::spec::etcd::DiskSpeed;
 
@@ -217,11 +217,10 @@ impl Session {
         }
         Ok(pairs)
     }
-}
 
-impl Actions<'_> {
+    /// Adds a node to the running cluster; `value` is an entry of the cluster's `nodes`.
     pub fn add_node(&mut self, value: &serde_json::Value) -> Result<String, Diagnostic> {
-        let setup = self.session.world().setup();
+        let setup = self.world().setup();
         let count = setup.nodes.len();
         let planes = setup.control_planes();
         let mut plain = NodeSpec::plain(count);
@@ -238,59 +237,61 @@ impl Actions<'_> {
         }
         let spec = crate::spec::read_node(plain, &value)?;
         let name = spec.name.clone();
-        let input = self.session.world.note_input(&format!("new node {name}"));
-        let number = self.session.world.because(input, |world| world.add_node(spec));
+        let input = self.world.note_input(&format!("new node {name}"));
+        let number = self.world.because(input, |world| world.add_node(spec));
         let number = number.ok_or_else(|| format!("there is already a node `{name}`"))?;
         for (file, pod) in static_pods {
-            self.session.world.because(input, |world| world.set_static_pod(number, &file, Some(&pod)));
+            self.world.because(input, |world| world.set_static_pod(number, &file, Some(&pod)));
         }
         Ok(format!("{name} joins the cluster"))
     }
 
+    /// Stops a process, or each of a group, until [`Session::restart`]; `gently` is SIGTERM, else SIGKILL. A whole node
+    /// (`node/worker-2`, `zone/a`) loses its power, and its containers with it.
     pub fn crash(&mut self, name: &str, gently: bool) -> Result<String, Diagnostic> {
-        if self.session.names_pods(name) {
-            return if gently { self.session.terminate_pods(name) } else { self.session.crash_pods(name) }
+        if self.names_pods(name) {
+            return if gently { self.terminate_pods(name) } else { self.crash_pods(name) }
                 .map_err(|error| error.diagnostic());
         }
-        if let Some(nodes) = self.session.machines(name) {
-            return self.session.lose_power(name, nodes?, gently);
+        if let Some(nodes) = self.machines(name) {
+            return self.lose_power(name, nodes?, gently);
         }
-        let processes = self.session.processes_of(name)?;
-        if !self.session.scoped() && !processes.iter().any(|process| self.session.world.is_running(*process)) {
+        let processes = self.processes_of(name)?;
+        if !self.scoped() && !processes.iter().any(|process| self.world.is_running(*process)) {
             return Err(Diagnostic::new(format!("`{name}` is not running"))
                 .with_plain_hint(format!("start it with restart(\"{name}\")")));
         }
-        let subject = self.session.name_of_stopped(&processes, name);
+        let subject = self.name_of_stopped(&processes, name);
         let parts = processes.into_iter().map(|process| Fault::Down { process, gently }).collect();
-        self.session.begin_fault_of(&[&subject], &format!("{subject}{DOWN}"), parts);
+        self.begin_fault_of(&[&subject], &format!("{subject}{DOWN}"), parts);
         Ok(format!("{name} {}", if gently { "is terminated (SIGTERM)" } else { "is killed (SIGKILL)" }))
     }
 
+    /// Starts a process or a group again and puts it back under supervision. Whole nodes (`node/worker-2`) boot.
     pub fn restart(&mut self, name: &str) -> Result<String, Diagnostic> {
-        if self.session.names_pods(name) {
-            return self.session.revive_pods(name, true).map_err(|error| error.diagnostic());
+        if self.names_pods(name) {
+            return self.revive_pods(name, true).map_err(|error| error.diagnostic());
         }
-        let processes = self.session.processes_of(name.strip_prefix(NODE).unwrap_or(name))?;
-        let supervised = self.session.world.setup().supervised;
-        let machines = self.session.machines(name).transpose()?.unwrap_or_default();
+        let processes = self.processes_of(name.strip_prefix(NODE).unwrap_or(name))?;
+        let supervised = self.world.setup().supervised;
+        let machines = self.machines(name).transpose()?.unwrap_or_default();
         // A node that is shutting down boots after it is off. A process on it starts now and stops with the node.
-        let later: Vec<u32> =
-            machines.into_iter().filter(|node| self.session.world.boot_after_shutdown(*node)).collect();
+        let later: Vec<u32> = machines.into_iter().filter(|node| self.world.boot_after_shutdown(*node)).collect();
         let waits = |process: &Process| later.iter().any(|node| *process == Process::Kubelet(*node));
-        let world = &self.session.world;
+        let world = &self.world;
         let is_down = |process: Process| !world.is_running(process) || world.is_shutting_down(process);
         let started = processes.iter().any(|process| !waits(process) && is_down(*process));
         if !started && later.is_empty() {
             return Err(format!("`{name}` is already running").into());
         }
-        let going_off: Vec<u32> = self.session.world.going_off().collect();
-        self.session.world.mended(|part| {
+        let going_off: Vec<u32> = self.world.going_off().collect();
+        self.world.mended(|part| {
             let goes_on = matches!(part, Fault::ShutDown(node) if going_off.contains(node) && !later.contains(node));
             !goes_on && processes.iter().any(|process| part.keeps_down(*process))
         });
         for process in processes.iter().filter(|process| !waits(process)) {
-            if self.session.world.start(*process) {
-                self.session.world.supervise(*process, supervised);
+            if self.world.start(*process) {
+                self.world.supervise(*process, supervised);
             }
         }
         Ok(match (started, later.is_empty()) {
@@ -300,15 +301,15 @@ impl Actions<'_> {
         })
     }
 
+    /// Hangs a process, or each of a group: it handles no events until [`Session::resume`].
     pub fn hang(&mut self, name: &str) -> Result<String, Diagnostic> {
-        if self.session.names_pods(name) {
-            return self.session.hang_pods(name).map_err(|error| error.diagnostic());
+        if self.names_pods(name) {
+            return self.hang_pods(name).map_err(|error| error.diagnostic());
         }
-        let processes = self.session.processes_of(name)?;
-        let can =
-            |process: &Process| self.session.world.is_running(*process) && !self.session.world.is_hanging(*process);
-        if !self.session.scoped() && !processes.iter().any(can) {
-            return Err(match processes.iter().any(|process| self.session.world.is_running(*process)) {
+        let processes = self.processes_of(name)?;
+        let can = |process: &Process| self.world.is_running(*process) && !self.world.is_hanging(*process);
+        if !self.scoped() && !processes.iter().any(can) {
+            return Err(match processes.iter().any(|process| self.world.is_running(*process)) {
                 true => Diagnostic::new(format!("`{name}` already hangs"))
                     .with_plain_hint(format!("let it continue with resume(\"{name}\")")),
                 false => Diagnostic::new(format!("`{name}` is not running"))
@@ -317,34 +318,32 @@ impl Actions<'_> {
         }
         let target = kubelets(name);
         let subject = if name.starts_with(NODE) { &target } else { name };
-        self.session.begin_fault_of(
-            &[subject],
-            &format!("{target}{HANGS}"),
-            processes.into_iter().map(Fault::Hangs).collect(),
-        );
+        self.begin_fault_of(&[subject], &format!("{target}{HANGS}"), processes.into_iter().map(Fault::Hangs).collect());
         Ok(format!("{target} hangs (SIGSTOP)"))
     }
 
+    /// Ends the hang of a process, or of each of a group.
     pub fn resume(&mut self, name: &str) -> Result<String, Diagnostic> {
-        if self.session.names_pods(name) {
-            return self.session.revive_pods(name, false).map_err(|error| error.diagnostic());
+        if self.names_pods(name) {
+            return self.revive_pods(name, false).map_err(|error| error.diagnostic());
         }
-        let processes = self.session.processes_of(name)?;
-        if !processes.iter().any(|process| self.session.world.is_hanging(*process)) {
+        let processes = self.processes_of(name)?;
+        if !processes.iter().any(|process| self.world.is_hanging(*process)) {
             return Err(format!("`{name}` does not hang").into());
         }
-        self.session.world.mended(|part| matches!(part, Fault::Hangs(process) if processes.contains(process)));
+        self.world.mended(|part| matches!(part, Fault::Hangs(process) if processes.contains(process)));
         for process in &processes {
-            self.session.world.resume(*process);
+            self.world.resume(*process);
         }
         Ok(format!("{} continues (SIGCONT)", kubelets(name)))
     }
 
+    /// Cuts every link from one of `from` to one of `to`; with `both`, the opposite direction as well.
     pub fn cut(&mut self, from: &[&str], to: &[&str], both: bool) -> Result<String, Diagnostic> {
-        if let Some(begun) = self.session.disturb_pods(from, to, None) {
+        if let Some(begun) = self.disturb_pods(from, to, None) {
             return begun.map_err(|error| error.diagnostic());
         }
-        let pairs = self.session.pairs(from, to)?;
+        let pairs = self.pairs(from, to)?;
         let names = [from, to].concat();
         let from = listed(from);
         let to = listed(to);
@@ -356,41 +355,42 @@ impl Actions<'_> {
         let senders: BTreeSet<Endpoint> = pairs.iter().map(|(sender, _)| *sender).collect();
         let parts: Vec<Fault> = pairs.into_iter().flat_map(directions).flatten().collect();
 
-        let mut fault = description(&name, &names, &parts, self.session.world.setup());
-        fault.cut_off.extend(senders.into_iter().filter_map(|sender| target_at(sender, self.session.world.setup())));
-        self.session.begin_described(fault, parts);
+        let mut fault = description(&name, &names, &parts, self.world.setup());
+        fault.cut_off.extend(senders.into_iter().filter_map(|sender| target_at(sender, self.world.setup())));
+        self.begin_described(fault, parts);
         Ok(if both { format!("network partition: {name}") } else { name })
     }
 
+    /// Makes every link between one of `a` and one of `b` lossy or slow, in both directions.
     pub fn trouble(&mut self, a: &[&str], b: &[&str], trouble: Trouble, what: &str) -> Result<String, Diagnostic> {
-        if let Some(begun) = self.session.disturb_pods(a, b, Some((trouble, what))) {
+        if let Some(begun) = self.disturb_pods(a, b, Some((trouble, what))) {
             return begun.map_err(|error| error.diagnostic());
         }
-        let pairs = self.session.pairs(a, b)?;
+        let pairs = self.pairs(a, b)?;
         let name = format!("{what} between {} and {}", a.join(", "), b.join(", "));
-        if !self.session.scoped() {
+        if !self.scoped() {
             // A plain call replaces all earlier faults of plain calls on the same links.
             let links = |part: &Fault| {
                 let Fault::Link { from, to, .. } = part else { return false };
                 pairs.contains(&(*from, *to)) || pairs.contains(&(*to, *from))
             };
-            self.session.replace(links);
+            self.replace(links);
         }
         let directions = |(a, b)| [Fault::Link { from: a, to: b, trouble }, Fault::Link { from: b, to: a, trouble }];
-        self.session.begin_fault_of(&[a, b].concat(), &name, pairs.iter().copied().flat_map(directions).collect());
+        self.begin_fault_of(&[a, b].concat(), &name, pairs.iter().copied().flat_map(directions).collect());
         Ok(name)
     }
 
+    /// Changes the speed of an etcd member's disk.
     pub fn disk(&mut self, name: &str, speed: DiskSpeed) -> Result<String, Diagnostic> {
         if name == ETCD {
             // Each member has a fault of its own, which a later call for that member replaces.
-            let lines =
-                (0..self.session.world.etcd().len()).map(|member| self.disk(&format!("{ETCD}-{member}"), speed));
+            let lines = (0..self.world.etcd().len()).map(|member| self.disk(&format!("{ETCD}-{member}"), speed));
             return Ok(lines.collect::<Result<Vec<_>, _>>()?.join("\n"));
         }
-        let member = self.session.member(name, "have a disk")?;
-        self.session.replace(|part| matches!(part, Fault::Disk { member: other, .. } if *other == member));
-        let (slower, narrower) = self.session.factors(speed);
+        let member = self.member(name, "have a disk")?;
+        self.replace(|part| matches!(part, Fault::Disk { member: other, .. } if *other == member));
+        let (slower, narrower) = self.factors(speed);
         let fsync = speed.fsync.map(|fsync| format!("fsync {}", time(fsync.as_nanos())));
         let bandwidth = speed.bandwidth.map(|bytes| format!("{} MB/s", bytes / 1_000_000));
         let what: Vec<String> = fsync.into_iter().chain(bandwidth).collect();
@@ -398,66 +398,70 @@ impl Actions<'_> {
         let part = Fault::Disk { member, slower, narrower };
         if slower <= 1.0 && narrower <= 1.0 {
             let what = if what.is_empty() { "as in the profile".to_owned() } else { what };
-            self.session.begin_fault("", vec![part]);
+            self.begin_fault("", vec![part]);
             return Ok(format!("disk of {name}: {what}"));
         }
         let fault = format!("slow disk of {name} ({what})");
-        self.session.begin_fault_of(&[name], &fault, vec![part]);
+        self.begin_fault_of(&[name], &fault, vec![part]);
         Ok(fault)
     }
 
+    /// Fills the disk of an etcd member, or of each of a group.
     pub fn full_disk(&mut self, name: &str) -> Result<String, Diagnostic> {
-        let members: Vec<u8> = match find_endpoints(self.session, name)?.into_iter().map(etcd_member).collect() {
+        let members: Vec<u8> = match find_endpoints(self, name)?.into_iter().map(etcd_member).collect() {
             Some(members) => members,
-            None => vec![self.session.member(name, "have a disk")?],
+            None => vec![self.member(name, "have a disk")?],
         };
         let fault = format!("full disk of {name}");
-        self.session.begin_fault_of(&[name], &fault, members.into_iter().map(Fault::FullDisk).collect());
+        self.begin_fault_of(&[name], &fault, members.into_iter().map(Fault::FullDisk).collect());
         Ok(fault)
     }
 
+    /// Makes all work of a process, or of each of a group, take `factor` times as long; 1 restores the profile.
     pub fn slow_cpu(&mut self, name: &str, factor: f64) -> Result<String, Diagnostic> {
-        let processes = self.session.processes_of(name)?;
-        self.session.replace(|part| matches!(part, Fault::Cpu { process, .. } if processes.contains(process)));
+        let processes = self.processes_of(name)?;
+        self.replace(|part| matches!(part, Fault::Cpu { process, .. } if processes.contains(process)));
         let hundredths = (factor * 100.0).round() as u64;
         let parts = processes.iter().map(|process| Fault::Cpu { process: *process, hundredths }).collect();
         if factor <= 1.0 {
-            self.session.begin_fault("", parts);
+            self.begin_fault("", parts);
             return Ok(format!("CPU of {name}: as in the profile"));
         }
         let fault = format!("slow CPU of {name} (×{factor})");
-        self.session.begin_fault_of(&[name], &fault, parts);
+        self.begin_fault_of(&[name], &fault, parts);
         Ok(fault)
     }
 
+    /// Offsets the clock of a process, or of each of a group; 0 corrects it. [ns]
     pub fn clock_skew(&mut self, name: &str, by: i64) -> Result<String, Diagnostic> {
-        let processes = self.session.processes_of(name)?;
+        let processes = self.processes_of(name)?;
         if processes.iter().any(|process| matches!(process, Process::Etcd(_))) {
             return Err(Diagnostic::new(
                 "etcd does not use the wall clock: its leases and elections measure elapsed time",
             )
             .with_plain_hint("clock_skew works on kube-apiserver, kube-controller-manager, kube-scheduler and nodes"));
         }
-        self.session.replace(|part| matches!(part, Fault::Clock { process, .. } if processes.contains(process)));
+        self.replace(|part| matches!(part, Fault::Clock { process, .. } if processes.contains(process)));
         let parts = processes.iter().map(|process| Fault::Clock { process: *process, by }).collect();
         if by == 0 {
-            self.session.begin_fault("", parts);
+            self.begin_fault("", parts);
             return Ok(format!("clock of {name}: correct"));
         }
         let sign = if by < 0 { "-" } else { "+" };
         let fault = format!("clock of {name} {sign}{}", time(by.unsigned_abs()));
-        self.session.begin_fault_of(&[name], &fault, parts);
+        self.begin_fault_of(&[name], &fault, parts);
         Ok(fault)
     }
 
+    /// Delays the watch events of a client.
     pub fn watch_delay(&mut self, name: &str, by: Duration) -> Result<String, Diagnostic> {
-        let clients = self.session.watching(name)?;
-        self.session.replace(|part| matches!(part, Fault::WatchDelay { client, .. } if clients.contains(client)));
+        let clients = self.watching(name)?;
+        self.replace(|part| matches!(part, Fault::WatchDelay { client, .. } if clients.contains(client)));
         if by == Duration::ZERO {
             return Ok(format!("watches of {name}: no delay"));
         }
         let fault = format!("watches of {name} delayed (+{})", time(by.as_nanos()));
-        self.session.begin_fault_of(
+        self.begin_fault_of(
             &[name],
             &fault,
             clients.into_iter().map(|client| Fault::WatchDelay { client, by }).collect(),
@@ -465,9 +469,10 @@ impl Actions<'_> {
         Ok(fault)
     }
 
+    /// Interrupts the watches of a client repeatedly.
     pub fn watch_drop(&mut self, name: &str, when: DropWhen, expired: bool) -> Result<String, Diagnostic> {
-        let clients = self.session.watching(name)?;
-        self.session.replace(|part| matches!(part, Fault::WatchDrop { client, .. } if clients.contains(client)));
+        let clients = self.watching(name)?;
+        self.replace(|part| matches!(part, Fault::WatchDrop { client, .. } if clients.contains(client)));
         let often = match when {
             DropWhen::Every(every) => format!("every {}", time(every.as_nanos())),
             DropWhen::Share(share) => format!("{} % of deliveries", (share * 1e6).round() / 1e4),
@@ -475,7 +480,7 @@ impl Actions<'_> {
         let how = if expired { "expire" } else { "break" };
         let fault = format!("watches of {name} {how} ({often})");
         let part = |client| Fault::WatchDrop { client, when, expired };
-        self.session.begin_fault_of(&[name], &fault, clients.into_iter().map(part).collect());
+        self.begin_fault_of(&[name], &fault, clients.into_iter().map(part).collect());
         Ok(fault)
     }
 }
@@ -561,14 +566,16 @@ mod tests {
     fn what_hangs_goes_on_when_it_is_told_to() {
         let mut session = session();
         assert_eq!(session.hang("kube-scheduler"), Ok("kube-scheduler hangs (SIGSTOP)".to_owned()));
-        assert!(session.hang("kube-scheduler").is_err_and(|text| text.contains("resume(\"kube-scheduler\")")));
+        assert!(
+            session.hang("kube-scheduler").is_err_and(|text| text.to_string().contains("resume(\"kube-scheduler\")"))
+        );
         assert_eq!(session.heal(), "nothing to heal");
         assert_eq!(session.world().faults().collect::<Vec<_>>(), ["kube-scheduler hangs"]);
         assert_eq!(session.resume("kube-scheduler"), Ok("kube-scheduler continues (SIGCONT)".to_owned()));
         assert!(session.resume("kube-scheduler").is_err());
         assert!(session.hang("worker-1").is_ok() && session.crash("worker-1", false).is_ok());
         assert_eq!(session.world().faults().collect::<Vec<_>>(), ["kubelet/worker-1 down"]);
-        assert!(session.hang("worker-1").is_err_and(|text| text.contains("is not running")));
+        assert!(session.hang("worker-1").is_err_and(|text| text.to_string().contains("is not running")));
         assert_eq!(session.slow_cpu("kube-apiserver", 2.5), Ok("slow CPU of kube-apiserver (×2.5)".to_owned()));
         assert_eq!(session.heal(), "healed: slow CPU of kube-apiserver (×2.5)");
     }
@@ -645,6 +652,8 @@ mod tests {
         session.run_until(session.now() + 5_000_000_000);
         let again = write(&mut session, "c");
         assert!(again < quick + 50_000_000, "{again} after {quick}");
-        assert!(session.disk("worker-1", speed(1)).is_err_and(|text| text.contains("only members of etcd")));
+        assert!(
+            session.disk("worker-1", speed(1)).is_err_and(|text| text.to_string().contains("only members of etcd"))
+        );
     }
 }

@@ -3,7 +3,6 @@
 //!
 //! A session is a value, like the world in it: a clone is a complete fork, including the running commands.
 
-mod actions;
 mod api_server;
 mod assuming;
 pub mod awaited;
@@ -94,7 +93,6 @@ use wavetank_engine::world::Mail;
 use wavetank_reports::account::KnownFaults;
 use wavetank_reports::player::history::History;
 
-pub use self::actions::Actions;
 pub use self::callers::CallId;
 use self::callers::Callers;
 pub use self::creation::{CommonStart, StartError};

@@ -12,8 +12,8 @@ use wavetank_engine::objects::Name;
 use wavetank_engine::process::Process;
 use wavetank_engine::registry::{Registries, Scope, Trouble, full_name};
 
+use super::Session;
 use super::places::{NODE, find_endpoint, find_endpoints};
-use super::{Actions, Session};
 
 impl Session {
     /// Begins a fault of all registries, one host, or one image.
@@ -79,53 +79,71 @@ impl Session {
             _ => Err(format!("`{name}` is not a node").into()),
         }
     }
-}
 
-impl Actions<'_> {
+    /// Reduces what is available of some resources of a node.
+    ///
+    /// # Errors
+    /// When there is no such node.
     pub fn node_pressure(&mut self, node: &str, left: &BTreeMap<Signal, Amount>) -> Result<String, Diagnostic> {
-        let (index, name) = self.session.node(node)?;
-        self.session.replace(|part| matches!(part, Fault::Pressure { node, .. } if *node == index));
+        let (index, name) = self.node(node)?;
+        self.replace(|part| matches!(part, Fault::Pressure { node, .. } if *node == index));
         if left.is_empty() {
-            self.session.world.mended(|part| matches!(part, Fault::Pressure { node, .. } if *node == index));
-            self.session.world.set_pressure(index, left);
+            self.world.mended(|part| matches!(part, Fault::Pressure { node, .. } if *node == index));
+            self.world.set_pressure(index, left);
             return Ok(format!("{name} has enough resources again"));
         }
         let texts: Vec<String> =
             left.iter().map(|(signal, amount)| format!("{} {}", signal.name(), amount.text())).collect();
         let fault = format!("pressure on {name} ({})", texts.join(", "));
-        self.session.begin_fault_of(&[&name], &fault, vec![Fault::Pressure { node: index, left: left.clone() }]);
+        self.begin_fault_of(&[&name], &fault, vec![Fault::Pressure { node: index, left: left.clone() }]);
         Ok(fault)
     }
 
+    /// Takes the pod network from a node, or from a group of them.
+    ///
+    /// # Errors
+    /// When there is no such node.
     pub fn pod_network_down(&mut self, name: &str) -> Result<String, Diagnostic> {
-        let places = find_endpoints(self.session, name.strip_prefix(NODE).unwrap_or(name))?;
+        let places = find_endpoints(self, name.strip_prefix(NODE).unwrap_or(name))?;
         let part = |place| if let Endpoint::Kubelet(node) = place { Some(Fault::PodNetwork(node)) } else { None };
         let parts: Option<Vec<Fault>> = places.into_iter().map(part).collect();
         let fault = format!("no pod network on {name}");
-        self.session.begin_fault_of(&[name], &fault, parts.ok_or_else(|| format!("`{name}` is not a node"))?);
+        self.begin_fault_of(&[name], &fault, parts.ok_or_else(|| format!("`{name}` is not a node"))?);
         Ok(fault)
     }
 
+    /// Shuts a node down gracefully.
+    ///
+    /// # Errors
+    /// When there is no such node, or its kubelet does not run.
     pub fn shut_down(&mut self, node: &str) -> Result<String, Diagnostic> {
-        let (index, _) = self.session.node(node)?;
-        self.session.shut_down_node(index)
+        let (index, _) = self.node(node)?;
+        self.shut_down_node(index)
     }
 
+    /// Writes a manifest into the static pod directory of a node.
+    ///
+    /// # Errors
+    /// When there is no such node, or the manifest is none of a static pod.
     pub fn static_pod(&mut self, node: &str, manifest: &Value) -> Result<String, Diagnostic> {
-        let (index, name) = self.session.node(node)?;
+        let (index, name) = self.node(node)?;
         let pod =
             read_static_pod(manifest).map_err(|why| format!("this is not the manifest of a static pod: {why}"))?;
         let file = format!("{}.yaml", pod.metadata.name.as_deref().unwrap_or_default());
-        self.session.world.set_static_pod(index, &file.as_str().into(), Some(&pod));
-        self.session.endings.removed.remove(&(index, file.as_str().into()));
+        self.world.set_static_pod(index, &file.as_str().into(), Some(&pod));
+        self.endings.removed.remove(&(index, file.as_str().into()));
         Ok(format!("static pod on {name}: {MANIFESTS}{file}"))
     }
 
+    /// Moves a manifest back into the static pod directory of a node.
+    ///
+    /// # Errors
+    /// When there is no such node, or no such manifest was moved away.
     pub fn restore_static_pod(&mut self, node: &str, pod: &str) -> Result<String, Diagnostic> {
-        let (index, name) = self.session.node(node)?;
+        let (index, name) = self.node(node)?;
         let file: Name = format!("{pod}.yaml").into();
-        self.session.endings.removed.remove(&(index, file.clone()));
-        match self.session.world.move_static_pod(index, &file, false) {
+        self.endings.removed.remove(&(index, file.clone()));
+        match self.world.move_static_pod(index, &file, false) {
             true => Ok(format!("static pod on {name}: {MANIFESTS}{file}")),
             false => Err(Diagnostic::new(format!(
                 "the static pod {file} was not removed from {MANIFESTS} on {name}, so it cannot be restored"
@@ -133,12 +151,16 @@ impl Actions<'_> {
         }
     }
 
+    /// Moves a manifest out of the static pod directory of a node.
+    ///
+    /// # Errors
+    /// When there is no such node or manifest.
     pub fn remove_static_pod(&mut self, node: &str, pod: &str) -> Result<String, Diagnostic> {
-        let (index, name) = self.session.node(node)?;
+        let (index, name) = self.node(node)?;
         let file: Name = format!("{pod}.yaml").into();
-        match self.session.world.set_static_pod(index, &file, None) {
+        match self.world.set_static_pod(index, &file, None) {
             true => {
-                self.session.endings.add_removal(index, file.clone());
+                self.endings.add_removal(index, file.clone());
                 Ok(format!("static pod removed from {name}: {MANIFESTS}{file}"))
             }
             false => Err(Diagnostic::new(format!("there is no {MANIFESTS}{file} on {name}"))
@@ -213,7 +235,7 @@ mod tests {
         let mut session = session();
         assert!(session.shut_down("node/worker-1").is_ok_and(|said| said.contains("at once")));
         assert_eq!(faults(&session), ["shutdown of node/worker-1"]);
-        assert!(session.shut_down("worker-1").is_err_and(|why| why.contains("is not running")));
+        assert!(session.shut_down("worker-1").is_err_and(|why| why.to_string().contains("is not running")));
         assert!(session.restart("node/worker-1").is_ok());
         assert!(faults(&session).is_empty());
     }
@@ -228,7 +250,9 @@ mod tests {
         );
         assert!(session.remove_static_pod("worker-1", "a").is_ok());
         assert!(
-            session.remove_static_pod("worker-1", "a").is_err_and(|why| why.contains("static_pod(\"worker-1\", …)"))
+            session
+                .remove_static_pod("worker-1", "a")
+                .is_err_and(|why| why.to_string().contains("static_pod(\"worker-1\", …)"))
         );
         assert!(session.static_pod("worker-1", &json!({"kind": "Pod"})).is_err());
     }

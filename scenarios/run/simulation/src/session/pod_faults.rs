@@ -9,7 +9,7 @@ use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::pod_faults::{Peers, PodEffect, PodFault, PodSet};
 
 use super::pod_targets::{PodTargetError, describe_pods};
-use super::{Actions, Session, effects};
+use super::{Session, effects};
 use crate::number::counted;
 use crate::target::split_portion;
 
@@ -87,7 +87,7 @@ impl Session {
         self.open_scope(false);
         // The pods need not have probes, so this is not recorded as a request of the script.
         let line = self.effects.line.take();
-        let probes = Actions::of(self).health(&selected, "all", "timeout");
+        let probes = self.health(&selected, "all", "timeout");
         self.effects.line = line;
         self.close_scope();
         probes.map_err(PodTargetError::Unreadable)?;

@@ -19,7 +19,7 @@ use wavetank_engine::protocol::kubelet::schedule::Schedule;
 use super::effects::{self, Request};
 use super::endings::Part;
 use super::pod_faults::Undo;
-use super::{Actions, Nanos, Session};
+use super::{Nanos, Session};
 use crate::kinds::kind_of;
 use crate::target::{Selection, Target, TargetError};
 
@@ -92,11 +92,7 @@ impl Pods {
     ///
     /// # Errors
     /// Describes the first error.
-    pub fn parse(text: &str) -> Result<Pods, String> {
-        Pods::read(text).map_err(|error| error.to_string())
-    }
-
-    pub(super) fn read(text: &str) -> Result<Pods, Diagnostic> {
+    pub fn read(text: &str) -> Result<Pods, Diagnostic> {
         let target = Target::parse(text).and_then(Target::in_one_namespace).map_err(|error| error.diagnostic())?;
         let Selection { kind, name, labels, .. } = target.select()?;
         let are_pods = kind == "pods" || !labels.is_empty() && kind_of(&kind, &[]) == Ok(Kind::Pod);
@@ -258,9 +254,9 @@ impl Session {
         self.world.replace_cause(before);
         Ok((counted(placed.len(), "pod"), input))
     }
-}
 
-impl Actions<'_> {
+    /// Overrides the results of probes from now on: `ok`, `500`, `after 20s: timeout`, `500 until restart`; an empty
+    /// outcome restores the pods' annotations. `probe` is `liveness`, `readiness`, `startup` or `all`.
     pub fn health(&mut self, pods: &[Pods], probe: &str, outcome: &str) -> Result<String, Diagnostic> {
         let which =
             match probe {
@@ -282,43 +278,45 @@ impl Actions<'_> {
         let word = Override::Health { which, schedule: schedule.clone(), until_restart };
         let of = if probe == "all" { "probes".to_owned() } else { format!("{probe} probes") };
         let now = if text.is_empty() { AS_ANNOTATED } else { outcome.trim() };
-        let (count, input) = self.session.send_to_programs(pods, None, &word, &format!("{of} set to \"{now}\""))?;
+        let (count, input) = self.send_to_programs(pods, None, &word, &format!("{of} set to \"{now}\""))?;
         let mut standings = Vec::new();
         if !until_restart {
-            let later: Vec<_> = pods.iter().filter_map(|pods| pods.later(&self.session.world)).collect();
+            let later: Vec<_> = pods.iter().filter_map(|pods| pods.later(&self.world)).collect();
             for (namespace, selector) in later {
                 let namespace = namespace.as_str().into();
-                let since = self.session.world.now();
+                let since = self.world.now();
                 let standing = StandingOverride { namespace, pods: selector, which, since, schedule: schedule.clone() };
-                self.session.world.because(input, |world| world.override_standing(standing.clone()));
+                self.world.because(input, |world| world.override_standing(standing.clone()));
                 standings.push(standing);
             }
         }
-        self.session.endings.started(Part::Probes(self.session.endings.probes.len()));
+        self.endings.started(Part::Probes(self.endings.probes.len()));
         let fails = !matches!(text, "" | "ok");
         let setting = ProbeSetting { pods: pods.to_vec(), which, word, standings, fails, ended: None };
         if fails {
-            let has_probe = setting.meets_probe(&self.session.world);
-            effects::note(self.session, Request::Probes { number: self.session.endings.probes.len(), has_probe });
+            let has_probe = setting.meets_probe(&self.world);
+            effects::note(self, Request::Probes { number: self.endings.probes.len(), has_probe });
         }
-        self.session.endings.probes.push(setting);
+        self.endings.probes.push(setting);
         let said = format!("{of} of {count}: {now}");
-        self.session.note(&said);
-        let sets = pods.iter().map(|pods| pods.to_set(&self.session.world)).collect();
-        self.session.undo_with_scope(sets, &format!("{of} {now}"), Undo::Health(self.session.endings.probes.len() - 1));
+        self.note(&said);
+        let sets = pods.iter().map(|pods| pods.to_set(&self.world)).collect();
+        self.undo_with_scope(sets, &format!("{of} {now}"), Undo::Health(self.endings.probes.len() - 1));
         Ok(said)
     }
 
+    /// Prints a text to the containers' logs.
     pub fn prints(&mut self, pods: &[Pods], container: Option<&str>, text: &str) -> Result<(), Diagnostic> {
-        self.session.send_to_programs(pods, container, &Override::Prints(text.into()), "output").map(|_| ())
+        self.send_to_programs(pods, container, &Override::Prints(text.into()), "output").map(|_| ())
     }
 
+    /// Ends the programs in containers, as SIGKILL does.
     pub fn kill_container(&mut self, pods: &[Pods], container: Option<&str>) -> Result<String, Diagnostic> {
-        let (count, _) = self.session.send_to_programs(pods, container, &Override::Exits(KILLED), "SIGKILL")?;
+        let (count, _) = self.send_to_programs(pods, container, &Override::Exits(KILLED), "SIGKILL")?;
         let which = container.map_or_else(|| "the containers".to_owned(), |name| format!("container {name}"));
         let said = format!("{which} of {count} killed (SIGKILL)");
-        self.session.count_as_fault();
-        self.session.note(&said);
+        self.count_as_fault();
+        self.note(&said);
         Ok(said)
     }
 }

@@ -4,7 +4,7 @@ use diagnostics::Diagnostic;
 use serde_json::Value;
 use wavetank_engine::process::Process;
 
-use super::Actions;
+use super::Session;
 use crate::settings::{Settings, find_component, read_change};
 
 /// The name of a process's table of settings.
@@ -19,23 +19,22 @@ fn name_component(process: Process) -> Option<&'static str> {
     }
 }
 
-impl Actions<'_> {
+impl Session {
     fn give_settings(&mut self, process: Process, mut settings: Settings) -> Result<(), Diagnostic> {
-        let pod = self.session.world.setup().pod_of(process).filter(|_| self.session.world.runs_in_pod(process));
+        let pod = self.world.setup().pod_of(process).filter(|_| self.world.runs_in_pod(process));
         let flags = if pod.is_some() { settings.take_flags() } else { Default::default() };
         if !settings.is_empty() {
-            self.session.world.add_own_settings(process, move |setup| settings.apply(setup));
+            self.world.add_own_settings(process, move |setup| settings.apply(setup));
         }
 
         if let Some((node, component)) = pod
-            && self.session.expect_hosts().write_flags(node, component, &flags)?
+            && self.expect_hosts().write_flags(node, component, &flags)?
         {
             // The kubelet replaces the pod.
             return Ok(());
         }
-        let input =
-            self.session.world.note_input(&format!("new settings for {}", process.name(self.session.world.setup())));
-        self.session.world.because(input, |world| world.restart_gently(process));
+        let input = self.world.note_input(&format!("new settings for {}", process.name(self.world.setup())));
+        self.world.because(input, |world| world.restart_gently(process));
         Ok(())
     }
 
@@ -43,7 +42,7 @@ impl Actions<'_> {
     pub fn reconfigure(&mut self, targets: &[&str], values: &Value) -> Result<String, Diagnostic> {
         let mut processes = Vec::new();
         for target in targets {
-            let named = self.session.processes_of(target)?;
+            let named = self.processes_of(target)?;
             processes.extend(Vec::from_iter(named.into_iter().filter(|process| !processes.contains(process))));
         }
         let name = targets.join(", ");
@@ -59,11 +58,11 @@ impl Actions<'_> {
             return Err("`reconfigure` needs at least one setting".to_owned().into());
         }
         for process in &processes {
-            let setup = self.session.world.find_next_setup(*process);
+            let setup = self.world.find_next_setup(*process);
             settings.check_combinations(&setup).map_err(|error| error.diagnostic())?;
         }
 
-        let runs = processes.iter().any(|process| self.session.world.is_running(*process));
+        let runs = processes.iter().any(|process| self.world.is_running(*process));
         for process in processes {
             self.give_settings(process, settings.clone())?;
         }

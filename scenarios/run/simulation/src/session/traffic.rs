@@ -21,7 +21,7 @@ use wavetank_reports::account::{LossReason, Traffic};
 use super::effects::{self, Request};
 use super::paths::read_route;
 use super::request_inputs::{OutsideStream, Planner};
-use super::{Actions, Nanos, PodSelector, Pods, Session, observer};
+use super::{Nanos, PodSelector, Pods, Session, observer};
 use crate::spec::traffic::TrafficSpec;
 use crate::target::Target;
 use crate::{duration, hints};
@@ -196,24 +196,27 @@ impl Session {
         all.dedup();
         all
     }
-}
 
-impl Actions<'_> {
+    /// Starts sending requests to a Service such as `service/web` or `service/web -n shop`, or to the backend of a
+    /// route such as `ingress/front`; returns the number of the flow.
+    ///
+    /// # Errors
+    /// When there is no such Service or node, or requests cannot come to it in this way.
     pub fn start_traffic(&mut self, target: &str, mut spec: TrafficSpec) -> Result<usize, Diagnostic> {
-        let key = match self.session.find_backend(target).map_err(|why| why.diagnostic())? {
+        let key = match self.find_backend(target).map_err(|why| why.diagnostic())? {
             Some((service, port)) => {
                 spec.port = spec.port.or(port);
                 service.key()
             }
             None => service_named(target)?,
         };
-        self.session.check_service(&key, &spec)?;
-        let nodes = self.session.nodes_named(&spec.nodes)?;
-        let clients = self.session.clients(&key, &spec)?;
+        self.check_service(&key, &spec)?;
+        let nodes = self.nodes_named(&spec.nodes)?;
+        let clients = self.clients(&key, &spec)?;
         // A name server takes much less time than other programs.
         let is_query = key == Key::new("kube-system", "kube-dns") && !spec.has_service_time;
         let service_time = if is_query { Latency::constant(Lookups::QUERY.as_millis_f64()) } else { spec.service_time };
-        let names: BTreeSet<String> = self.session.flows().iter().map(|flow| flow.spec.name.to_string()).collect();
+        let names: BTreeSet<String> = self.flows().iter().map(|flow| flow.spec.name.to_string()).collect();
         let wished = spec.name.clone().unwrap_or_else(|| key.name.to_string());
         let free = (2..).map(|n| format!("{wished}-{n}"));
         let name = [wished.clone()].into_iter().chain(free).find(|name| !names.contains(name));
@@ -233,18 +236,18 @@ impl Actions<'_> {
             retries: spec.retries,
             keep_alive: spec.keep_alive,
         };
-        let number = self.session.world.start_traffic(flow);
-        self.session.world.set_request_costs(number, spec.costs);
+        let number = self.world.start_traffic(flow);
+        self.world.set_request_costs(number, spec.costs);
         let route = read_route(target);
         if route.is_some() || clients.balanced {
-            Planner::of(self.session).add_stream(OutsideStream { number, service: key, route });
+            Planner::of(self).add_stream(OutsideStream { number, service: key, route });
         }
-        self.session.world.describe_clients(number, clients);
+        self.world.describe_clients(number, clients);
         if let Some(rates) = spec.rates {
-            self.session.world.vary_traffic(number, rates.curve);
+            self.world.vary_traffic(number, rates.curve);
         }
-        let began_in_fault = effects::has_active_fault(self.session);
-        effects::note(self.session, Request::Traffic { number: number as usize, began_in_fault });
+        let began_in_fault = effects::has_active_fault(self);
+        effects::note(self, Request::Traffic { number: number as usize, began_in_fault });
         Ok(number as usize)
     }
 }
@@ -335,7 +338,7 @@ mod tests {
         let mut session = Session::create(&spec, &Overrides::default()).unwrap_or_else(|error| panic!("{error}"));
         let mut ask = |target: &str, map: serde_json::Value| {
             let spec = traffic(&map, session.folder()).unwrap_or_else(|error| panic!("{error}"));
-            session.start_traffic(target, spec).err().unwrap_or_default()
+            session.start_traffic(target, spec).err().map(|error| error.to_string()).unwrap_or_default()
         };
         assert!(ask("deployment/web", json!({})).contains("service/web"));
         assert!(ask("service/kubernets", json!({})).contains("kubernetes"));

@@ -6,12 +6,12 @@ use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::volume_faults::{VolumeEffect, VolumeFault, VolumeSet};
 
-use super::{Actions, PodSelector, Pods};
+use super::{PodSelector, Pods, Session};
 use crate::kinds::kind_of;
 use crate::spec::volumes::GrowthSpec;
 use crate::target::Target;
 
-impl Actions<'_> {
+impl Session {
     /// The claim that a target names; `None` if it names something else.
     fn find_claim(&self, target: &str) -> Result<Option<Key>, Diagnostic> {
         let Ok(parsed) = Target::parse(target) else { return Ok(None) };
@@ -20,16 +20,15 @@ impl Actions<'_> {
             return Ok(None);
         }
         let which = PodSelector::Of(Kind::PersistentVolumeClaim, name.to_owned());
-        self.session
-            .check_named(&Pods::Words { namespace: parsed.namespace().to_owned(), which })
+        self.check_named(&Pods::Words { namespace: parsed.namespace().to_owned(), which })
             .map_err(|error| error.diagnostic())?;
         Ok(Some(Key::new(parsed.namespace(), name)))
     }
 
     /// The volume of this name in the pods of a target.
     fn find_pod_volumes(&self, target: &str, volume: Option<&str>) -> Result<VolumeSet, Diagnostic> {
-        let pods = self.session.choose_pods(target).map_err(|error| error.diagnostic())?;
-        let present = self.session.world.list_pods_of(&pods);
+        let pods = self.choose_pods(target).map_err(|error| error.diagnostic())?;
+        let present = self.world.list_pods_of(&pods);
         let volumes = present.iter().filter_map(|pod| pod.as_pod()?.spec.api.volumes.as_ref()).flatten();
         let mut names = Vec::from_iter(volumes.filter(|it| it.projected.is_none()).map(|it| it.name.as_str()));
         names.sort_unstable();
@@ -52,9 +51,9 @@ impl Actions<'_> {
             matches!(part, Fault::Volume(old) if old.volumes == fault.volumes
                 && (old.effect == VolumeEffect::Unreachable) == (fault.effect == VolumeEffect::Unreachable))
         };
-        self.session.replace(is_replaced);
+        self.replace(is_replaced);
         let name = fault.name.clone();
-        self.session.begin_fault_of(&[&name], label, vec![Fault::Volume(fault.into())]);
+        self.begin_fault_of(&[&name], label, vec![Fault::Volume(fault.into())]);
     }
 
     pub fn grow_volume(&mut self, target: &str, spec: &GrowthSpec) -> Result<String, Diagnostic> {
@@ -90,7 +89,7 @@ impl Actions<'_> {
     pub fn set_volume_files(&mut self, target: &str, files: u64, each: Option<Duration>) -> Result<String, Diagnostic> {
         let not_a_claim = || Diagnostic::new(format!("`{target}` is no claim")).with_plain_hint("write \"pvc/data\"");
         let claim = self.find_claim(target)?.ok_or_else(not_a_claim)?;
-        self.session.world.set_volume_files(claim, files, each);
+        self.world.set_volume_files(claim, files, each);
         Ok(format!("{target} has {} files", go::humanize::with_commas(files)))
     }
 }

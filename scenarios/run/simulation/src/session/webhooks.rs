@@ -9,7 +9,7 @@ use wavetank_engine::kernel::Duration;
 use wavetank_engine::objects::Name;
 use wavetank_engine::protocol::webhook::{Post, Posted};
 
-use super::{Actions, Nanos, Session};
+use super::{Nanos, Session};
 use crate::spec::webhooks::full_name;
 use crate::{duration, hints};
 
@@ -48,25 +48,35 @@ impl Session {
         self.begin_fault_of(&[&format!("webhook/{name}")], fault, vec![Fault::Webhook { name: full, trouble }]);
         Ok(())
     }
-}
 
-impl Actions<'_> {
+    /// Stops the server of a webhook: its connections are refused. The result is a line for the transcript.
+    ///
+    /// # Errors
+    /// There is no such webhook.
     pub fn webhook_down(&mut self, name: &str) -> Result<String, Diagnostic> {
-        self.session.trouble_webhook(name, WebhookTrouble::Down, &format!("webhook/{name} down"))?;
+        self.trouble_webhook(name, WebhookTrouble::Down, &format!("webhook/{name} down"))?;
         Ok(format!("webhook/{name} is down"))
     }
 
+    /// Delays each answer of a webhook's server.
+    ///
+    /// # Errors
+    /// There is no such webhook.
     pub fn webhook_slow(&mut self, name: &str, latency: Nanos) -> Result<String, Diagnostic> {
         let trouble = WebhookTrouble::Slow(Duration::from_nanos(latency));
         let text = duration::text(latency);
-        self.session.trouble_webhook(name, trouble, &format!("webhook/{name} slow ({text})"))?;
+        self.trouble_webhook(name, trouble, &format!("webhook/{name} slow ({text})"))?;
         Ok(format!("webhook/{name} takes {text} for each answer"))
     }
 
+    /// Ends the faults of a webhook's server.
+    ///
+    /// # Errors
+    /// There is no such webhook.
     pub fn webhook_up(&mut self, name: &str) -> Result<String, Diagnostic> {
-        let full = self.session.webhook_named(name)?;
-        self.session.world.trouble_webhook(&full, WebhookTrouble::None);
-        self.session.world.mended(|part| matches!(part, Fault::Webhook { name: other, .. } if *other == full));
+        let full = self.webhook_named(name)?;
+        self.world.trouble_webhook(&full, WebhookTrouble::None);
+        self.world.mended(|part| matches!(part, Fault::Webhook { name: other, .. } if *other == full));
         Ok(format!("webhook/{name} works again"))
     }
 }

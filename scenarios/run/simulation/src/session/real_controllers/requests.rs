@@ -294,7 +294,7 @@ impl Supervisor<'_> {
                 self.end_life(controller);
                 self.session.world.kill(Process::Custom(controller.number));
                 if crash == WriteFault::Crash {
-                    self.session.restart(&controller.name).map_err(Setback::NotStarted)?;
+                    self.session.restart(&controller.name).map_err(|error| Setback::NotStarted(error.to_string()))?;
                 }
             }
             None => {}

@@ -280,7 +280,7 @@ impl Session {
         }
         match self.start_traffic(&stream.target, stream.spec.clone()) {
             Ok(flow) => stream.begin(flow as u32, &mut self.world),
-            Err(why) => Answer::Refused(why),
+            Err(why) => Answer::Refused(why.to_string()),
         }
     }
 
