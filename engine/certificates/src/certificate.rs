@@ -2,11 +2,16 @@
 
 use std::time::Duration;
 
-use rsa::sha2::{Digest, Sha256};
-use x509_cert::certificate::{TbsCertificate, Version};
-use x509_cert::der::asn1::{BitString, GeneralizedTime, UtcTime};
-use x509_cert::der::{Decode, Encode};
+use rsa::pkcs1v15::{Signature, SigningKey};
+use rsa::sha2::{Digest, Sha256, Sha384, Sha512};
+use x509_cert::builder::profile::BuilderProfile;
+use x509_cert::builder::{self, Builder, CertificateBuilder};
+use x509_cert::certificate::TbsCertificate;
+use x509_cert::der::{DateTime, Decode, Encode};
+use x509_cert::ext::Extension;
+use x509_cert::name::Name;
 use x509_cert::serial_number::SerialNumber;
+use x509_cert::spki::SubjectPublicKeyInfoRef;
 use x509_cert::time::{Time, Validity};
 
 use super::{Extensions, Hash, PrivateKey, PublicKey, Subject, block, pem};
@@ -26,15 +31,34 @@ pub struct Terms {
     pub hash: Hash,
 }
 
-/// Years from 2050 on have four digits.
 fn time(seconds: i64) -> Time {
     let since = Duration::from_secs(u64::try_from(seconds).unwrap_or(0));
-    match UtcTime::from_unix_duration(since) {
-        Ok(time) => Time::UtcTime(time),
-        Err(_) => Time::GeneralTime(
-            GeneralizedTime::from_unix_duration(since)
-                .unwrap_or_else(|_| GeneralizedTime::from_date_time(x509_cert::der::DateTime::INFINITY)),
-        ),
+    DateTime::from_unix_duration(since).map_or(Time::INFINITY, Time::from)
+}
+
+/// Gives a certificate exactly these names and extensions; the profiles of x509-cert would add their own.
+struct Content<'a> {
+    subject: &'a Subject,
+    issuer: &'a Subject,
+    extensions: Extensions,
+}
+
+impl BuilderProfile for Content<'_> {
+    fn get_issuer(&self, _subject: &Name) -> Name {
+        self.issuer.0.clone()
+    }
+
+    fn get_subject(&self) -> Name {
+        self.subject.0.clone()
+    }
+
+    fn build_extensions(
+        &self,
+        _subject_key: SubjectPublicKeyInfoRef<'_>,
+        _issuer_key: SubjectPublicKeyInfoRef<'_>,
+        _certificate: &TbsCertificate,
+    ) -> Result<Vec<Extension>, builder::Error> {
+        Ok(self.extensions.0.clone())
     }
 }
 
@@ -45,25 +69,18 @@ impl Certificate {
         if let Some(first) = serial.first_mut() {
             *first &= 0x7f;
         }
-        let extensions = Some(terms.extensions.0).filter(|it| !it.is_empty());
-        let certificate = TbsCertificate {
-            version: if extensions.is_some() { Version::V3 } else { Version::V1 },
-            serial_number: SerialNumber::new(&serial).expect("at most 20 bytes"),
-            signature: terms.hash.algorithm(),
-            issuer: issuer.0.clone(),
-            validity: Validity { not_before: time(terms.from), not_after: time(terms.until) },
-            subject: subject.0.clone(),
-            subject_public_key_info: key.0.clone(),
-            issuer_unique_id: None,
-            subject_unique_id: None,
-            extensions,
+        let serial = SerialNumber::new(&serial).expect("at most 20 bytes");
+        let validity = Validity::new(time(terms.from), time(terms.until));
+        let content = Content { subject, issuer, extensions: terms.extensions };
+        let builder = CertificateBuilder::new(content, serial, validity, key.0.clone()).expect("valid times");
+
+        let signer = signer.0.clone();
+        let certificate = match terms.hash {
+            Hash::Sha256 => builder.build::<_, Signature>(&SigningKey::<Sha256>::new(signer)),
+            Hash::Sha384 => builder.build::<_, Signature>(&SigningKey::<Sha384>::new(signer)),
+            Hash::Sha512 => builder.build::<_, Signature>(&SigningKey::<Sha512>::new(signer)),
         };
-        let signature = signer.sign(&certificate.to_der().unwrap_or_default(), terms.hash);
-        Certificate(x509_cert::Certificate {
-            tbs_certificate: certificate,
-            signature_algorithm: terms.hash.algorithm(),
-            signature: BitString::from_bytes(&signature).expect("whole bytes"),
-        })
+        Certificate(certificate.expect("the key is longer than the hash"))
     }
 
     pub fn from_pem(text: &str) -> Option<Self> {
@@ -89,42 +106,42 @@ impl Certificate {
 
     /// Its SHA-256, in hexadecimal digits.
     pub fn fingerprint(&self) -> String {
-        format!("{:x}", Sha256::digest(self.to_der()))
+        hex::encode(Sha256::digest(self.to_der()))
     }
 
     pub fn subject(&self) -> Subject {
-        Subject(self.0.tbs_certificate.subject.clone())
+        Subject(self.0.tbs_certificate().subject().clone())
     }
 
     pub fn issuer(&self) -> Subject {
-        Subject(self.0.tbs_certificate.issuer.clone())
+        Subject(self.0.tbs_certificate().issuer().clone())
     }
 
     pub fn public_key(&self) -> PublicKey {
-        PublicKey(self.0.tbs_certificate.subject_public_key_info.clone())
+        PublicKey(self.0.tbs_certificate().subject_public_key_info().clone())
     }
 
     pub fn serial(&self) -> Vec<u8> {
-        self.0.tbs_certificate.serial_number.as_bytes().to_vec()
+        self.0.tbs_certificate().serial_number().as_bytes().to_vec()
     }
 
     pub fn extensions(&self) -> Extensions {
-        Extensions(self.0.tbs_certificate.extensions.clone().unwrap_or_default())
+        Extensions(self.0.tbs_certificate().extensions().cloned().unwrap_or_default())
     }
 
     /// First and last moment at which it holds. [s since 1970]
     pub fn validity(&self) -> (i64, i64) {
         let seconds = |time: &Time| i64::try_from(time.to_unix_duration().as_secs()).unwrap_or(i64::MAX);
-        let validity = &self.0.tbs_certificate.validity;
+        let validity = self.0.tbs_certificate().validity();
         (seconds(&validity.not_before), seconds(&validity.not_after))
     }
 
     /// Whether the holder of `issuer` has signed it, and may.
     pub fn is_signed_by(&self, issuer: &Certificate) -> bool {
-        let data = self.0.tbs_certificate.to_der().unwrap_or_default();
-        let signature = self.0.signature.raw_bytes();
+        let data = self.0.tbs_certificate().to_der().unwrap_or_default();
+        let signature = self.0.signature().raw_bytes();
         self.issuer() == issuer.subject()
             && issuer.extensions().is_authority()
-            && issuer.public_key().verifies(&data, signature, &self.0.signature_algorithm)
+            && issuer.public_key().verifies(&data, signature, self.0.signature_algorithm())
     }
 }

@@ -1,20 +1,22 @@
 //! RSA keys.
 
-use rsa::pkcs1::{DecodeRsaPrivateKey, EncodeRsaPrivateKey};
-use rsa::pkcs1v15::{Signature, SigningKey, VerifyingKey};
+use std::convert::Infallible;
+
+use rsa::BoxedUint;
+use rsa::pkcs1::{self, DecodeRsaPrivateKey, EncodeRsaPrivateKey};
 use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
-use rsa::rand_core::{CryptoRng, Error, RngCore};
+use rsa::rand_core::{TryCryptoRng, TryRng, utils};
 use rsa::sha2::{Sha256, Sha384, Sha512};
-use rsa::signature::{SignatureEncoding, Signer, Verifier};
 use rsa::traits::PublicKeyParts;
-use rsa::{BigUint, RsaPrivateKey, RsaPublicKey};
 use sha1::{Digest, Sha1};
 use x509_cert::der::asn1::{Any, ObjectIdentifier};
-use x509_cert::der::referenced::OwnedToRef;
 use x509_cert::der::{Decode, Encode};
 use x509_cert::spki::{AlgorithmIdentifierOwned, SubjectPublicKeyInfoOwned};
 
 use super::{block, pem};
+
+/// The smallest key that openssl makes. rsa's own minimum is 1,024. [bits]
+const MIN_BITS: usize = 512;
 
 /// The hash function of signatures.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -44,52 +46,55 @@ impl Hash {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct PrivateKey(RsaPrivateKey);
+pub struct PrivateKey(pub(crate) rsa::PrivateKey);
 
-/// Random numbers of the caller.
-struct Source<F>(F);
+/// Random numbers of the caller. rsa asks for bytes, not for words, so a key is the same on 32-bit machines.
+struct Source<'a>(&'a mut dyn FnMut() -> u64);
 
-impl<F: FnMut() -> u64> RngCore for Source<F> {
-    fn next_u32(&mut self) -> u32 {
-        self.next_u64() as u32
+impl TryRng for Source<'_> {
+    type Error = Infallible;
+
+    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+        Ok((self.0)() as u32)
     }
 
-    fn next_u64(&mut self) -> u64 {
-        (self.0)()
+    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+        Ok((self.0)())
     }
 
-    fn fill_bytes(&mut self, bytes: &mut [u8]) {
-        for chunk in bytes.chunks_mut(8) {
-            chunk.copy_from_slice(&self.next_u64().to_le_bytes()[..chunk.len()]);
-        }
-    }
-
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Error> {
-        self.fill_bytes(bytes);
-        Ok(())
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
+        utils::fill_bytes_via_next_word(bytes, || self.try_next_u64())
     }
 }
 
-impl<F: FnMut() -> u64> CryptoRng for Source<F> {}
+impl TryCryptoRng for Source<'_> {}
 
 impl PrivateKey {
     /// A new key. `None` if `bits` is too small.
-    pub fn generate(bits: usize, random: impl FnMut() -> u64) -> Option<Self> {
-        RsaPrivateKey::new(&mut Source(random), bits).ok().map(PrivateKey)
+    pub fn generate(bits: usize, mut random: impl FnMut() -> u64) -> Option<Self> {
+        PrivateKey::from_source(bits, Source(&mut random))
+    }
+
+    /// Not generic, so that the search for primes is compiled in this crate, which is optimised.
+    fn from_source(bits: usize, mut source: Source<'_>) -> Option<Self> {
+        if bits < MIN_BITS {
+            return None;
+        }
+        rsa::PrivateKey::new_unchecked(&mut source, bits).ok().map(PrivateKey)
     }
 
     /// The key of two primes in hexadecimal digits.
     pub(crate) fn of_primes([p, q]: [&str; 2]) -> Option<Self> {
-        let prime = |digits: &str| BigUint::parse_bytes(digits.as_bytes(), 16);
-        RsaPrivateKey::from_p_q(prime(p)?, prime(q)?, BigUint::from(65_537_u32)).ok().map(PrivateKey)
+        let prime = |digits: &str| BoxedUint::from_str_radix_vartime(digits, 16).ok();
+        rsa::PrivateKey::from_p_q(prime(p)?, prime(q)?, BoxedUint::from(65_537_u32)).ok().map(PrivateKey)
     }
 
     /// Reads PKCS #8 (`PRIVATE KEY`) and PKCS #1 (`RSA PRIVATE KEY`).
     pub fn from_pem(text: &str) -> Option<Self> {
         let (label, data) = block(text, "PRIVATE KEY")?;
         let key = match label.as_str() {
-            "RSA PRIVATE KEY" => RsaPrivateKey::from_pkcs1_der(&data).ok(),
-            _ => RsaPrivateKey::from_pkcs8_der(&data).ok(),
+            "RSA PRIVATE KEY" => rsa::PrivateKey::from_pkcs1_der(&data).ok(),
+            _ => rsa::PrivateKey::from_pkcs8_der(&data).ok(),
         };
         key.map(PrivateKey)
     }
@@ -108,15 +113,16 @@ impl PrivateKey {
     }
 
     pub fn public(&self) -> PublicKey {
-        PublicKey(SubjectPublicKeyInfoOwned::from_key(self.0.to_public_key()).expect("an RSA key can be encoded"))
+        PublicKey(SubjectPublicKeyInfoOwned::from_key(self.0.as_public_key()).expect("an RSA key can be encoded"))
     }
 
     pub(crate) fn sign(&self, data: &[u8], hash: Hash) -> Vec<u8> {
-        match hash {
-            Hash::Sha256 => SigningKey::<Sha256>::new(self.0.clone()).sign(data).to_vec(),
-            Hash::Sha384 => SigningKey::<Sha384>::new(self.0.clone()).sign(data).to_vec(),
-            Hash::Sha512 => SigningKey::<Sha512>::new(self.0.clone()).sign(data).to_vec(),
-        }
+        let signature = match hash {
+            Hash::Sha256 => self.0.pkcs1v15_sign::<Sha256>(data),
+            Hash::Sha384 => self.0.pkcs1v15_sign::<Sha384>(data),
+            Hash::Sha512 => self.0.pkcs1v15_sign::<Sha512>(data),
+        };
+        signature.expect("the key is longer than the hash")
     }
 }
 
@@ -137,14 +143,20 @@ impl PublicKey {
         self.0.to_der().unwrap_or_default()
     }
 
-    fn rsa(&self) -> Option<RsaPublicKey> {
-        RsaPublicKey::try_from(self.0.owned_to_ref()).ok()
+    fn rsa(&self) -> Option<rsa::PublicKey> {
+        if self.0.algorithm.oid != pkcs1::ALGORITHM_OID {
+            return None;
+        }
+        let numbers = pkcs1::RsaPublicKeyRef::from_der(self.0.subject_public_key.as_bytes()?).ok()?;
+        let modulus = BoxedUint::from_be_slice_vartime(numbers.modulus.as_bytes());
+        let exponent = BoxedUint::from_be_slice_vartime(numbers.public_exponent.as_bytes());
+        rsa::PublicKey::new_with_size_limits(modulus, exponent, MIN_BITS..=rsa::PublicKey::MAX_SIZE).ok()
     }
 
     /// Modulus and exponent, the first byte first.
     pub fn numbers(&self) -> Option<(Vec<u8>, Vec<u8>)> {
         let key = self.rsa()?;
-        Some((key.n().to_bytes_be(), key.e().to_bytes_be()))
+        Some((key.n_bytes().into_vec(), key.e_bytes().into_vec()))
     }
 
     /// The value of the extension `subjectKeyIdentifier`.
@@ -159,11 +171,10 @@ impl PublicKey {
 
     pub(crate) fn verifies(&self, data: &[u8], signature: &[u8], algorithm: &AlgorithmIdentifierOwned) -> bool {
         let (Some(key), Some((hash, _))) = (self.rsa(), Hash::of(algorithm)) else { return false };
-        let Ok(signature) = Signature::try_from(signature) else { return false };
         match hash {
-            Hash::Sha256 => VerifyingKey::<Sha256>::new(key).verify(data, &signature).is_ok(),
-            Hash::Sha384 => VerifyingKey::<Sha384>::new(key).verify(data, &signature).is_ok(),
-            Hash::Sha512 => VerifyingKey::<Sha512>::new(key).verify(data, &signature).is_ok(),
+            Hash::Sha256 => key.pkcs1v15_verify::<Sha256>(data, signature).is_ok(),
+            Hash::Sha384 => key.pkcs1v15_verify::<Sha384>(data, signature).is_ok(),
+            Hash::Sha512 => key.pkcs1v15_verify::<Sha512>(data, signature).is_ok(),
         }
     }
 }

@@ -6,8 +6,8 @@ use std::fmt;
 
 use x509_cert::attr::AttributeTypeAndValue;
 use x509_cert::der::Tag;
-use x509_cert::der::asn1::{Any, ObjectIdentifier, SetOfVec};
-use x509_cert::name::{Name, RelativeDistinguishedName};
+use x509_cert::der::asn1::{Any, ObjectIdentifier};
+use x509_cert::name::{Name, RdnSequence, RelativeDistinguishedName};
 
 /// Attributes: short name, long name, object identifier.
 const ATTRIBUTES: [(&str, &str, &str); 13] = [
@@ -70,8 +70,9 @@ impl Subject {
         };
         if let (false, Ok(value)) = (value.is_empty(), Any::new(tag, value.as_bytes())) {
             let pair = AttributeTypeAndValue { oid: ObjectIdentifier::new_unwrap(oid), value };
-            let set = SetOfVec::try_from(vec![pair]).unwrap_or_default();
-            self.0.0.push(RelativeDistinguishedName(set));
+            let mut sequence = RdnSequence::from(std::mem::take(&mut self.0));
+            sequence.push(RelativeDistinguishedName::try_from(vec![pair]).expect("one attribute has no duplicate"));
+            self.0 = Name::hazmat_from_rdn_sequence(sequence);
         }
         true
     }
@@ -96,7 +97,7 @@ impl Subject {
             let name = ATTRIBUTES.iter().find(|(.., it)| *it == oid).map_or(oid.as_str(), |(short, ..)| short);
             (name.to_owned(), String::from_utf8_lossy(pair.value.value()).into_owned())
         };
-        self.0.0.iter().flat_map(|set| set.0.iter()).map(pair).collect()
+        self.0.iter().map(pair).collect()
     }
 }
 

@@ -71,13 +71,13 @@ fn signature(algorithm: &str, bytes: &[u8]) -> String {
 impl Certificate {
     /// The two times as openssl shows them.
     pub fn shown_validity(&self) -> [String; 2] {
-        let validity = &self.0.tbs_certificate.validity;
+        let validity = self.0.tbs_certificate().validity();
         [&validity.not_before, &validity.not_after].map(shown_time)
     }
 
     pub fn text(&self) -> String {
-        let algorithm = Hash::of(&self.0.signature_algorithm).map_or("unknown", |(_, name)| name);
-        let version = self.0.tbs_certificate.version as u8;
+        let algorithm = Hash::of(self.0.signature_algorithm()).map_or("unknown", |(_, name)| name);
+        let version = self.0.tbs_certificate().version() as u8;
         let serial = match self.serial().as_slice() {
             short if short.len() <= 8 => {
                 let number = short.iter().fold(0_u64, |value, byte| value << 8 | u64::from(*byte));
@@ -97,7 +97,7 @@ impl Certificate {
             self.subject(),
             key(&self.public_key()),
             extensions(&all, 12),
-            signature(algorithm, self.0.signature.raw_bytes()),
+            signature(algorithm, self.0.signature().raw_bytes()),
         )
     }
 }

@@ -47,7 +47,7 @@ impl fmt::Display for Refusal {
 
 /// Refuses a certificate that has expired. `now`: [s since 1970]
 pub fn verify_end(certificate: &Certificate, now: i64) -> Result<(), Refusal> {
-    let end = certificate.0.tbs_certificate.validity.not_after.to_date_time();
+    let end = certificate.0.tbs_certificate().validity().not_after.to_date_time();
     match DateTime::from_unix_duration(Duration::from_secs(now.try_into().unwrap_or(0))) {
         Ok(now) if now > end => Err(Refusal::Expired { now, end }),
         _ => Ok(()),

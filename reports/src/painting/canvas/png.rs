@@ -153,8 +153,8 @@ fn encode(width: u32, height: u32, palette: &[Rgba], pixels: &[u8]) -> Result<Ve
         encoder.set_trns(Vec::from_iter(palette.iter().map(|color| color[3])));
     }
     // Charts consist mostly of vertical edges, so a row differs little from the one above.
-    encoder.set_filter(png::FilterType::Up);
-    encoder.set_compression(png::Compression::Fast);
+    encoder.set_filter(png::Filter::Up);
+    encoder.set_deflate_compression(png::DeflateCompression::FdeflateUltraFast);
     let mut writer = encoder.write_header()?;
     writer.write_image_data(pixels)?;
     writer.finish()?;
@@ -169,7 +169,7 @@ mod tests {
     fn drawn(scene: &Scene, scale: f64) -> Vec<bitmap::Rgb> {
         let bytes = png(scene, scale).unwrap();
         let mut reader = png::Decoder::new(&bytes[..]).read_info().unwrap();
-        let mut places = vec![0; reader.output_buffer_size()];
+        let mut places = vec![0; reader.output_buffer_size().unwrap()];
         reader.next_frame(&mut places).unwrap();
         let palette = reader.info().palette.clone().unwrap();
         let color = |place: &u8| palette[usize::from(*place) * 3..][..3].try_into().unwrap();

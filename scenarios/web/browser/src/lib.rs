@@ -13,7 +13,6 @@ pub use worker::Worker;
 mod exported {
     use std::cell::RefCell;
 
-    use getrandom as _;
     use wasm_bindgen::prelude::wasm_bindgen;
 
     thread_local! {
