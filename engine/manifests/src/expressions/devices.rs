@@ -6,15 +6,15 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 
 use cel::objects::{Key, Map};
-use cel::{Env, ExecutionError, Value as Cel};
+use cel::{Env, ExecutionError, Value as Cel, extensions};
 use k8s_openapi::api::resource::v1 as api;
 
-use super::{Compiled, Failure, Typing, compile, comprehensions, failure, make_environment, quantities, run, semver};
+use super::{Compiled, Failure, Typing, compile, failure, make_environment, quantities, run, semver};
 
 /// Only selectors have `cel.bind`.
 static ENVIRONMENT: LazyLock<Arc<Env>> = LazyLock::new(|| {
     let mut env = make_environment();
-    comprehensions::add_bind(&mut env).expect("no other macro has this name");
+    extensions::bindings(&mut env).expect("no other macro has this name");
     Arc::new(env)
 });
 

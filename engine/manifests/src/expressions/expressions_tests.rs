@@ -33,6 +33,7 @@ fn expressions_read_json() {
     ] {
         holds(expression);
     }
+    holds("!dyn(null).?a.hasValue() && !{'a': null}.?a.?b.hasValue() && !{'a': null}.?a[0].hasValue()");
     fails("{'a': 1}.b == 1", "no such key: b");
     assert!(matches!(evaluate("unheard(1)", &[]), Err(Failure::Unsupported(_))));
     assert!(matches!(evaluate("1 +", &[]), Err(Failure::Unsupported(_))));
@@ -59,7 +60,7 @@ fn lists_and_texts_have_the_functions_of_kubernetes() {
 }
 
 #[test]
-fn comprehensions_with_two_variables_go_through_pairs() {
+fn comprehensions_have_two_variables() {
     for expression in [
         "self.labels.all(k, v, k.startsWith('a') && v.size() == 1)",
         "[1, 2, 4, 8].exists(i, v, i == 2 && v == 4) && !{'a': 1}.exists(k, v, k == 'b')",
@@ -158,8 +159,11 @@ fn maps_are_read_in_the_order_of_their_keys() {
     let names: Vec<String> = (0..30).map(|n| format!("k{n:02}")).collect();
     let labels: serde_json::Map<String, Value> = names.iter().map(|name| (name.clone(), json!(""))).collect();
     let object = value(&Value::Object(labels), None);
-    let joined = evaluate("self.map(k, k).join(' ')", &[("self", &object)]);
-    assert_eq!(joined, Ok(Cel::String(Arc::new(names.join(" ")))));
+    for expression in ["self.map(k, k).join(' ')", "self.transformList(k, v, k + v).join(' ')"] {
+        assert_eq!(evaluate(expression, &[("self", &object)]), Ok(Cel::String(Arc::new(names.join(" ")))));
+    }
+    let twice = evaluate("[1, 2].transformMapEntry(i, v, self)", &[("self", &object)]);
+    assert_eq!(twice, Err(Failure::Error("insert failed: key k00 already exists".to_owned())));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use cel::common::functions::Function;
 use cel::common::types::Type;
 use cel::common::value::{CowVal, Val};
 use cel::objects::OptionalValue;
-use cel::{Context, DeclarationError, Env, ExecutionError, Value};
+use cel::{DeclarationError, Env, ExecutionError, Value};
 
 /// The result of a function.
 pub(super) type Outcome = Result<Value, ExecutionError>;
@@ -44,7 +44,7 @@ pub(super) fn call<'b, 'v>(
 
 /// Declares `name(args)`.
 pub(super) fn function(env: &mut Env, name: &str, args: &[Type], run: Function) -> Result<(), DeclarationError> {
-    env.add_overload(name, &id(name, args), args.iter().map(ToOwned::to_owned).collect(), run)
+    env.add_overload(name, &id(name, args), args.iter().map(ToOwned::to_owned).collect::<Vec<_>>(), run)
 }
 
 /// Declares `target.name(args)`.
@@ -59,7 +59,7 @@ pub(super) fn method(
         name,
         &format!("{}.{}", target.name(), id(name, args)),
         target,
-        args.iter().map(ToOwned::to_owned).collect(),
+        args.iter().map(ToOwned::to_owned).collect::<Vec<_>>(),
         run,
     )
 }
@@ -111,14 +111,14 @@ pub(super) fn own<T: Any>(args: &[Value], place: usize) -> Result<&T, ExecutionE
     }
 }
 
-/// Whether the environment has a function or an operator: only then is the name refused for a new one.
-pub(super) fn declared(env: &Arc<Env>, name: &str) -> bool {
+/// Whether the environment has a function or an operator.
+pub(super) fn declared(env: &Env, name: &str) -> bool {
     let operator = !name.starts_with(|first: char| first.is_ascii_alphabetic());
-    operator || Context::with_env(env.clone()).add_function(name, |value: Value| value).is_err()
+    operator || env.function(name).is_some()
 }
 
 /// The first function or variable that an expression uses and that is neither in the environment nor in `scope`.
-pub(super) fn undeclared<'e>(expression: &'e IdedExpr, env: &Arc<Env>, scope: &mut Vec<&'e str>) -> Option<String> {
+pub(super) fn undeclared<'e>(expression: &'e IdedExpr, env: &Env, scope: &mut Vec<&'e str>) -> Option<String> {
     let missing = |name: &str| Some(format!("undeclared reference to '{name}'"));
     let known = |name: &str| declared(env, name);
     let mut each = |all: Vec<&'e IdedExpr>| all.into_iter().find_map(|one| undeclared(one, env, scope));
@@ -143,6 +143,7 @@ pub(super) fn undeclared<'e>(expression: &'e IdedExpr, env: &Arc<Env>, scope: &m
             let outside = each(vec![&one.iter_range, &one.accu_init]);
             let before = scope.len();
             scope.extend([&*one.iter_var, &*one.accu_var]);
+            scope.extend(one.iter_var2.as_deref());
             let mut inner = [&one.loop_cond, &one.loop_step, &one.result].into_iter();
             let inside = inner.find_map(|part| undeclared(part, env, scope));
             scope.truncate(before);

@@ -1,6 +1,6 @@
-//! Functions on lists and sets, and searches with regular expressions.
+//! Functions on lists, and searches with regular expressions.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/cel/library/{lists,regex}.go, cel-go ext/sets.go.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/cel/library/{lists,regex}.go.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -23,9 +23,6 @@ pub(super) fn add(env: &mut Env) -> Result<(), DeclarationError> {
     method(env, "last", LIST_TYPE, &[], on_values!(|args| Ok(optional(list(args, 0)?.last().cloned()))))?;
     method(env, "unwrapOpt", LIST_TYPE, &[], on_values!(present))?;
     function(env, "optional.unwrap", &[LIST_TYPE], on_values!(present))?;
-    function(env, "sets.contains", &[LIST_TYPE, LIST_TYPE], on_values!(|args| Ok(within(args, 1, 0)?.into())))?;
-    function(env, "sets.equivalent", &[LIST_TYPE, LIST_TYPE], on_values!(equivalent))?;
-    function(env, "sets.intersects", &[LIST_TYPE, LIST_TYPE], on_values!(intersects))?;
     method(env, "find", STRING_TYPE, &[STRING_TYPE], on_values!(find))?;
     method(env, "findAll", STRING_TYPE, &[STRING_TYPE], on_values!(find_all))?;
     method(env, "findAll", STRING_TYPE, &[STRING_TYPE, INT_TYPE], on_values!(find_all))
@@ -91,22 +88,6 @@ fn index_of(args: &[Value]) -> Outcome {
 
 fn last_index_of(args: &[Value]) -> Outcome {
     Ok(index(list(args, 0)?.iter().rposition(|item| Some(item) == args.get(1))))
-}
-
-/// Whether all items of one argument are in the other.
-fn within(args: &[Value], part: usize, whole: usize) -> Result<bool, ExecutionError> {
-    let whole = list(args, whole)?;
-    Ok(list(args, part)?.iter().all(|item| whole.contains(item)))
-}
-
-fn equivalent(args: &[Value]) -> Outcome {
-    Ok((within(args, 0, 1)? && within(args, 1, 0)?).into())
-}
-
-fn intersects(args: &[Value]) -> Outcome {
-    let one = list(args, 0)?;
-    let other = list(args, 1)?;
-    Ok(one.iter().any(|item| other.contains(item)).into())
 }
 
 fn expression(args: &[Value]) -> Result<Regex, ExecutionError> {

@@ -15,8 +15,8 @@ use cel::common::types::CelInt;
 use cel::common::value::{CowVal, Val};
 use cel::{Context, Env, ExecutionError, FunctionContext};
 
-use super::comprehensions::PAIR;
 use super::library::{declared, failed, qualified_name};
+use super::preparation::MAP_INSERT;
 use super::prices::{self, Price, Size, Typing};
 
 /// The maximum cost of one evaluation; Kubernetes: PerCallLimit.
@@ -137,14 +137,14 @@ impl Meter {
 }
 
 /// Wraps the parts of an expression, and returns their counters.
-pub(super) fn add_counters(expression: &mut IdedExpr, env: &Arc<Env>) -> Arc<[Counter]> {
+pub(super) fn add_counters(expression: &mut IdedExpr, env: &Env) -> Arc<[Counter]> {
     let mut wrapper = Wrapper { env, counters: Vec::new() };
     wrapper.branch(expression);
     wrapper.counters.into()
 }
 
 struct Wrapper<'a> {
-    env: &'a Arc<Env>,
+    env: &'a Env,
     counters: Vec<Counter>,
 }
 
@@ -218,7 +218,6 @@ impl Wrapper<'_> {
                 Some(self.part(condition))
             }
             (operators::IN, [item, all]) if is_constant(all) => Some(self.part(item)),
-            (operators::INDEX, [pair, _]) if is_named(pair, PAIR) => Some(0),
             // A key that is read from a variable is one step with its use.
             (operators::INDEX, [all, key]) if matches!(key.expr, Expr::Ident(_) | Expr::Select(_)) => {
                 Some(self.part(all) + self.part(key))
@@ -278,7 +277,7 @@ impl Wrapper<'_> {
         }
     }
 
-    /// Counts a step that adds an item to the result, if it is one.
+    /// Counts a step that adds an item or entries to the result, if it is one.
     fn appends(&mut self, step: &mut IdedExpr, result: &str) -> bool {
         let Expr::Call(call) = &mut step.expr else { return false };
         match (call.func_name.as_str(), call.args.as_mut_slice()) {
@@ -288,6 +287,11 @@ impl Wrapper<'_> {
                     // The result is read, and added to.
                     self.wrap(item, Counter::Fixed(cost + 2));
                 }
+                true
+            }
+            (MAP_INSERT, [_, key @ .., inserted]) => {
+                let cost = key.iter_mut().map(|key| self.part(key)).sum::<u64>() + self.part(inserted);
+                self.wrap(inserted, Counter::Fixed(cost + 2));
                 true
             }
             (operators::CONDITIONAL, [condition, step, _]) => {
@@ -343,6 +347,7 @@ mod tests {
             ("self.limits.all(k, v, v > 0)", 13),
             ("self.limits.exists_one(k, self.limits[k] == 2)", 14),
             ("size(self.limits.filter(k, self.limits[k] > 1)) == 1", 26),
+            ("size(self.limits.transformMap(k, v, v)) == 2", 3 + 2 * 4 + 2),
             ("sets.contains(self.ports, [1, 2])", 2 + 7),
         ];
         assert_eq!(costs.map(|(expression, _)| (expression, run(expression).cost)), costs);

@@ -8,7 +8,6 @@
 
 mod authorizer;
 pub mod checker;
-mod comprehensions;
 pub mod devices;
 mod formats;
 mod library;
@@ -16,6 +15,7 @@ mod lists;
 mod meter;
 mod network;
 pub mod patches;
+mod preparation;
 mod prices;
 mod quantities;
 mod semver;
@@ -56,14 +56,23 @@ static ENVIRONMENT: LazyLock<Arc<Env>> = LazyLock::new(|| Arc::new(make_environm
 
 fn make_environment() -> Env {
     let mut env = Env::stdlib().with_optional_support(true);
-    let own = [lists::add, url::add, quantities::add, network::add, formats::add, semver::add, authorizer::add];
-    // Registration fails only for functions that are declared twice, which a test would show.
-    let _ = env.add_extension(extensions::strings);
-    let _ = env.add_extension(extensions::lists);
-    let _ = comprehensions::add(&mut env);
-    let _ = patches::add(&mut env);
-    for library in own {
-        let _ = library(&mut env);
+    let libraries = [
+        extensions::strings,
+        extensions::lists,
+        extensions::sets,
+        extensions::two_var_comprehensions,
+        preparation::add,
+        patches::add,
+        lists::add,
+        url::add,
+        quantities::add,
+        network::add,
+        formats::add,
+        semver::add,
+        authorizer::add,
+    ];
+    for add in libraries {
+        add(&mut env).expect("no function is declared twice");
     }
     env
 }
@@ -103,7 +112,7 @@ fn compile(text: &str, environment: &Arc<Env>, known: &Mutex<BTreeMap<String, Co
     let program = match environment.compile(text) {
         Ok(written) => {
             let mut runnable = written.expression().clone();
-            comprehensions::iterate_in_order(&mut runnable);
+            preparation::prepare(&mut runnable);
             let counters = meter::add_counters(&mut runnable, environment);
             Ok(Arc::new(Parsed { written, runnable, counters }))
         }
@@ -183,6 +192,10 @@ fn failure(error: ExecutionError) -> Failure {
         ExecutionError::DivisionByZero(_) => Failure::Error("division by zero".to_owned()),
         ExecutionError::RemainderByZero(_) => Failure::Error("modulus by zero".to_owned()),
         ExecutionError::Overflow(..) => Failure::Error("integer overflow".to_owned()),
+        ExecutionError::DuplicateKey(key) => match TryInto::<Key>::try_into(key) {
+            Ok(key) => Failure::Error(format!("insert failed: key {key} already exists")),
+            Err(_) => Failure::Error("no such overload".to_owned()),
+        },
         ExecutionError::FunctionError { message, .. } => Failure::Error(message),
         ExecutionError::UndeclaredReference(name) => Failure::Unsupported(format!("undeclared reference to '{name}'")),
         _ => Failure::Error("no such overload".to_owned()),

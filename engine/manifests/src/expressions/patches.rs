@@ -12,8 +12,8 @@ use cel::common::types::STRING_TYPE;
 use cel::{DeclarationError, Env, Value as Cel};
 use serde_json::{Map, Value};
 
-use super::comprehensions::ordered;
 use super::library::{Outcome, function, on_values, text};
+use super::preparation::ordered;
 
 const TYPE: &str = "@type";
 

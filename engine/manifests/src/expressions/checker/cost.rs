@@ -193,6 +193,9 @@ impl<'a, 's> Estimator<'a, 's, '_> {
     }
 
     fn comprehension(&mut self, each: &'a ComprehensionExpr) -> Option<Estimate<'s>> {
+        if each.iter_var2.is_some() {
+            return None;
+        }
         let range = self.part(&each.iter_range)?;
         let start = self.part(&each.accu_init)?;
         let (size, place) = if self.types.type_of(each.iter_range.id).name() == "list" {

@@ -8,7 +8,6 @@ use cel::common::ast::{
     CallExpr, ComprehensionExpr, EntryExpr, Expr, IdedEntryExpr, IdedExpr, LiteralValue, StructExpr, operators,
 };
 
-use super::super::comprehensions::{PAIR, PAIRS};
 use super::super::library::qualified_name;
 use super::Scope;
 use super::declarations::{DECLARED, Overload};
@@ -199,9 +198,6 @@ impl<'s, 'e> Inference<'s, 'e> {
             self.uniform.truncate(lists_before);
             self.check_format(id, call);
         }
-        if let Some(of) = self.of_pairs(call, &given) {
-            return of;
-        }
         if matches!(name, operators::LOGICAL_AND | operators::LOGICAL_OR) {
             let operands = call.args.iter().zip(&given);
             let wrong = operands.filter(|(one, of)| !self.expect(one.id, of, &Type::named("bool"))).count();
@@ -255,24 +251,6 @@ impl<'s, 'e> Inference<'s, 'e> {
             };
             self.error(id, format!("found no matching overload for '{name}' applied to '{shown}'"))
         })
-    }
-
-    /// The type of the pairs through which a comprehension with two variables goes, or of one half of a pair.
-    fn of_pairs(&mut self, call: &CallExpr, given: &[Type<'s>]) -> Option<Type<'s>> {
-        let first = given.first()?;
-        if first.name() == PAIR
-            && let Expr::Literal(LiteralValue::Int(half)) = &call.args.get(1)?.expr
-        {
-            return first.parameters().get(*half.inner() as usize).cloned();
-        }
-
-        let halves = match (call.func_name.as_str(), first.name(), first.parameters()) {
-            (PAIRS, "list", [item]) => vec![Type::named("int"), item.clone()],
-            (PAIRS, "map", halves) => halves.to_vec(),
-            _ => return None,
-        };
-        self.unsure = true;
-        Some(Type::Named("list", vec![Type::Named(PAIR, halves)]))
     }
 
     /// A format string must fit its values, if both are written out.
@@ -357,21 +335,29 @@ impl<'s, 'e> Inference<'s, 'e> {
     fn comprehension(&mut self, each: &'e ComprehensionExpr) -> Type<'s> {
         let range = self.infer(&each.iter_range);
         let accumulated = self.infer(&each.accu_init);
-        let item = match &range {
-            Type::Named("list" | "map", inner) => inner.first().cloned().unwrap_or_else(dynamic),
-            other if other.is_dynamic() || matches!(other, Type::Variable(_)) => dynamic(),
-            other => {
+        let (index, item) = match (&range, range.parameters()) {
+            (Type::Named("list", _), [item]) => (Type::named("int"), item.clone()),
+            (Type::Named("map", _), [key, value]) => (key.clone(), value.clone()),
+            (Type::Named("list" | "map", _) | Type::Variable(_), _) => (dynamic(), dynamic()),
+            (other, _) if other.is_dynamic() => (dynamic(), dynamic()),
+            (other, _) => {
                 let why = "cannot be range of a comprehension (must be list, map, or dynamic)";
-                self.error(each.iter_range.id, format!("expression of type '{other}' {why}"))
+                let error = self.error(each.iter_range.id, format!("expression of type '{other}' {why}"));
+                (error.clone(), error)
             }
         };
         self.locals.push((&each.accu_var, accumulated.clone()));
-        self.locals.push((&each.iter_var, item));
+        let outer = self.locals.len();
+        match &each.iter_var2 {
+            Some(second) => self.locals.extend([(each.iter_var.as_str(), index), (second.as_str(), item)]),
+            None if range.name() == "map" => self.locals.push((&each.iter_var, index)),
+            None => self.locals.push((&each.iter_var, item)),
+        }
         for (part, wanted) in [(&each.loop_cond, Type::named("bool")), (&each.loop_step, accumulated)] {
             let found = self.infer(part);
             self.expect(part.id, &found, &wanted);
         }
-        self.locals.pop();
+        self.locals.truncate(outer);
         let result = self.infer(&each.result);
         self.locals.pop();
         result

@@ -105,8 +105,8 @@ pub fn check<'s>(text: &str, scope: &Scope<'s>) -> Result<Checked<'s>, CompileEr
 /// Whether an expression has a part whose cost upstream estimates, and this checker does not.
 pub fn lacks_estimate(text: &str) -> bool {
     let Ok(parsed) = super::parsed(text) else { return false };
-    let used = parsed.written.references();
-    used.has_function(super::comprehensions::PAIRS) || used.has_function(super::prices::SORT_BY)
+    let used = parsed.runnable.references();
+    used.has_function(super::preparation::ENTRIES) || used.has_function(super::prices::SORT_BY)
 }
 
 #[cfg(test)]

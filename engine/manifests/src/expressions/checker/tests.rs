@@ -36,7 +36,7 @@ fn results_have_the_types_that_follow_from_the_schema() {
         ("self.?labels.app.orValue('')", "string"),
         ("self.labels.all(key, value, key != value)", "bool"),
         ("self.labels.transformList(key, value, value)[0]", "string"),
-        ("self.labels.transformMap(key, value, value)['a']", "unknown"),
+        ("self.labels.transformMap(key, value, value)['a']", "string"),
         ("self.ports.all(place, port, port.nome == '')", "undefined field 'nome'"),
         ("'%d%% of %s'.format([1])", "index 1 out of range"),
         ("'%d %s'.format([1, 'a'])", "string"),
