@@ -1,16 +1,18 @@
 //! House rules that a program can check, in all folders of the project.
 
-mod bindings;
 mod circles;
 mod counts;
 mod dependencies;
 mod files;
+mod items;
 mod left_out;
 mod levels;
 mod machine;
 mod methods;
 mod modules;
 mod sources;
+mod tokens;
+mod unused;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -38,7 +40,7 @@ impl File {
     /// Its path within its package's `src`; `None` for tests, examples and benchmarks.
     fn module_file(&self) -> Option<&str> {
         let path = self.name.strip_prefix(self.package())?.strip_prefix("/src/")?;
-        let is_test = |part: &str| part == "tests" || part == "tests.rs" || part.ends_with("_tests.rs");
+        let is_test = |part: &str| matches!(part.trim_end_matches(".rs"), "tests" | "testing") || part.ends_with("_tests.rs");
         (!path.split('/').any(is_test)).then_some(path)
     }
 
