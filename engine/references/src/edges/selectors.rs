@@ -145,6 +145,6 @@ fn read_namespace_labels(graph: &Graph<'_>, name: &str) -> Labels {
 
 /// `TCP 80`, `UDP 5000–5010`
 fn describe_port(port: Field<'_>) -> String {
-    let end = String::from_iter(port.get("endPort").integer().map(|end| format!("–{end}")));
+    let end = port.get("endPort").integer().map(|end| format!("–{end}")).unwrap_or_default();
     format!("{} {}{end}", port.get("protocol").text_or("TCP"), write_port(port.get("port"))).trim_end().to_owned()
 }

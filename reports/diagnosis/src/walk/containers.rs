@@ -210,7 +210,8 @@ impl Container<'_> {
             }
             let hook = self.spec.get("lifecycle.postStart");
             if event.reason == "FailedPostStartHook" && hook.is_set() {
-                let output = String::from_iter(self.find_last_line(Printer::Command).map(|line| format!(": “{line}”")));
+                let output =
+                    self.find_last_line(Printer::Command).map(|line| format!(": “{line}”")).unwrap_or_default();
                 return Some(format!("fails its postStart hook {}{output}", write_value(hook)));
             }
         }
@@ -259,7 +260,7 @@ impl Container<'_> {
         } else {
             None
         };
-        format!("fails its {settings}{}", String::from_iter(result.map(|result| format!(": {result}"))))
+        format!("fails its {settings}{}", result.map(|result| format!(": {result}")).unwrap_or_default())
     }
 
     /// The number of other containers whose probe of this kind may have failed too.

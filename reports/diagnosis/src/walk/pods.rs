@@ -145,7 +145,7 @@ fn describe_progress(walk: &Walk<'_>, pod: Manifest<'_>) -> Link {
     }
     let mut events = walk.list_events(pod);
     events.retain(|event| !event.is_warning);
-    let step = String::from_iter(events.pop().map(|event| format!("; its last Event is: {}", quote(&event.message))));
+    let step = events.pop().map(|event| format!("; its last Event is: {}", quote(&event.message))).unwrap_or_default();
     Link::new(pod.id(), Problem::InProgress, "starting", format!("is still starting{step}"))
 }
 

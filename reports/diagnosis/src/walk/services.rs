@@ -104,7 +104,7 @@ fn explain_empty_selection(walk: &Walk<'_>, service: Manifest<'_>, selector: &Se
     if !next.is_empty() {
         return Link::new(service.id(), Problem::Waits, "no pod", text).with_next(next);
     }
-    let hint = String::from_iter(describe_near_miss(walk, service, &all).map(|hint| format!("; {hint}")));
+    let hint = describe_near_miss(walk, service, &all).map(|hint| format!("; {hint}")).unwrap_or_default();
     Link::new(service.id(), Problem::SelectsNothing, "selects no pod", text + &hint)
 }
 

@@ -66,7 +66,7 @@ fn list_exits(facts: &Facts, at: u64) -> Vec<Outage> {
             facts::Part::Process(Agent::ApiServer(_) | Agent::Etcd(_)) => Part::Storage,
             _ => continue,
         };
-        let ending = String::from_iter(outage.name_ending().map(|ending| format!(" ({ending})")));
+        let ending = outage.name_ending().map(|ending| format!(" ({ending})")).unwrap_or_default();
         exits.push(Outage { subject: component.name.clone(), text: format!("is down{ending}"), parts: vec![part] });
     }
     exits

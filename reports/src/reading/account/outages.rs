@@ -27,7 +27,7 @@ impl Account {
             outages.push(of_etcd("has no leader".to_owned()));
         }
         if self.etcd_is_full.at(at) == Some(&true) {
-            let largest = String::from_iter(self.describe_largest_kind(at).map(|kind| format!("; {kind}")));
+            let largest = self.describe_largest_kind(at).map(|kind| format!("; {kind}")).unwrap_or_default();
             outages.push(of_etcd(format!("is full (alarm NOSPACE){largest}")));
         }
         outages

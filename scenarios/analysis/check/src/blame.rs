@@ -109,7 +109,7 @@ impl<'a> Blame<'a> {
     /// Finds the edit that broke a build: the deletion of a file that the failing line names, or else the changed line
     /// nearest to the error.
     fn describe_unbuilt(&self, entry: &Entry) -> Option<Edit> {
-        let failing = String::from_iter(entry.place.as_ref().and_then(Place::read_line));
+        let failing = entry.place.as_ref().and_then(Place::read_line).unwrap_or_default();
         if let Some(file) = self.lines.find_deleted_file(&failing) {
             let text = "deletes this file".to_owned();
             return Some(Edit { object: entry.who.clone(), text, place: Some(Place::new(file, 1)) });

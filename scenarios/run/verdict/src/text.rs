@@ -323,7 +323,7 @@ fn harm(one: &Recurring) -> String {
         }
         Effect::LosesRequests { ports } => {
             let amount = one.worst.requests.as_ref().map(describe_amount);
-            format!("{who} loses requests to {} {time}{}", names(ports), String::from_iter(amount))
+            format!("{who} loses requests to {} {time}{}", names(ports), amount.unwrap_or_default())
         }
         Effect::DataLost { volume, folder, .. } if volume.is_empty() => {
             format!("{who} loses its data in {folder}, where it no longer mounts a volume")

@@ -95,7 +95,7 @@ impl Reader<'_> {
         for (period, is_full) in periods(facts.account.etcd_is_full.changes(), facts.end) {
             if *is_full {
                 let largest = facts.account.describe_largest_kind(period.1).map(|kind| format!("; {kind}"));
-                let detail = format!("alarm NOSPACE{}", String::from_iter(largest));
+                let detail = format!("alarm NOSPACE{}", largest.unwrap_or_default());
                 self.add(etcd.clone(), "etcd", TroubleState::Full, period).stay.detail = Some(detail);
             }
         }

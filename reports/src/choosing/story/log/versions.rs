@@ -138,7 +138,7 @@ fn describe_write(kind: Kind, object: &Value, created: bool) -> Change {
                 deleting: object["metadata"]["deletionTimestamp"].is_string(),
                 failing: false,
             };
-            Change::Pod { created, state, node: String::from_iter(node).into(), requests: None }
+            Change::Pod { created, state, node: node.unwrap_or_default().into(), requests: None }
         }
         Kind::Node => Change::Node { created, condition, schedulable: object["spec"]["unschedulable"] != true },
         _ if created => Change::Created,

@@ -87,7 +87,7 @@ fn describe_example(check: &Check, entry: &Entry) -> String {
     // Add only why the outage lasts. The question already says what removed the pods, and the title what the workload
     // lacks.
     let why = explain_outage(finding).map(|reason| format!(": {reason}"));
-    format!("{place}in `{question}`, {} goes down{}", entry.who, String::from_iter(why))
+    format!("{place}in `{question}`, {} goes down{}", entry.who, why.unwrap_or_default())
 }
 
 /// What holds for several workloads, and needs no cause of its own.

@@ -68,7 +68,7 @@ pub(super) fn describe_tried(review: &Review, check: &Check) -> String {
         [seed] => format!("seed {seed}"),
         many => counted(many.len(), "seed"),
     };
-    let base = String::from_iter(review.base.as_ref().map(|base| format!(", against {base}")));
+    let base = review.base.as_ref().map(|base| format!(", against {base}")).unwrap_or_default();
     let trials = check.survey.trials.iter().map(|tried| tried.failure.kind).filter(|kind| *kind != Kind::Change);
     let trials = Vec::from_iter(trials.map(Kind::name)).join(", ");
     let trials = if trials.is_empty() { trials } else { format!(" Further trials: {trials}.") };

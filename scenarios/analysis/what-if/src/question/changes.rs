@@ -117,7 +117,7 @@ impl ChangeQuestion {
             change.not_judged.is_empty() && change.objections.is_empty() && written == texts(&change.manifests);
         let mut asked = ask_about(&change);
         if let Some((file, namespace)) = self.plain_file.filter(|_| is_as_written) {
-            let namespace = String::from_iter(namespace.map(|name| format!(", namespace: {}", literal(&name))));
+            let namespace = namespace.map(|name| format!(", namespace: {}", literal(&name))).unwrap_or_default();
             asked.question.steps = format!("apply_change(#{{ manifests: file{namespace} }});\n{SETTLE_AND_TRY}");
             asked.question.files = vec![file];
         }

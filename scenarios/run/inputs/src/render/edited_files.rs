@@ -50,6 +50,6 @@ pub(super) fn add_edited_files(changed: &[ChangedFile], [old, new]: [&Tree; 2], 
 fn read_both(paths: &ChangedFile, trees: [&Tree; 2]) -> EditedFile {
     EditedFile {
         paths: [0, 1].map(|side| trees[side].shown(&paths[side])),
-        texts: [0, 1].map(|side| String::from_iter(small_text(trees[side], &paths[side]))),
+        texts: [0, 1].map(|side| small_text(trees[side], &paths[side]).unwrap_or_default()),
     }
 }
