@@ -50,7 +50,7 @@ pub fn acknowledgement() -> Answer {
 impl ApiServer {
     /// Whether a webhook or an admission policy has a rule for such writes, regardless of its selectors.
     pub fn has_admission_rule(&self, operation: &str, kind: Kind, subresource: &str) -> bool {
-        let matches = |rule: &Rule| rule.matches_in(operation, kind, kind.api_version(), subresource);
+        let matches = |rule: &Rule| rule.matches(operation, kind, kind.api_version(), subresource);
         let all =
             |kinds: [Kind; 2]| kinds.into_iter().flat_map(|it| self.cache.all(it)).filter_map(|it| it.as_custom());
 

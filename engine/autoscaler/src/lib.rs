@@ -44,22 +44,9 @@ pub const NAME: &str = "cluster-autoscaler";
 const NAMESPACE: &str = "kube-system";
 /// Nodes that are worked on at the same time: ten removals, and taints.
 const WORKERS: usize = 16;
-/// With a higher percentage of unready nodes, nothing is done; Kubernetes: `--max-total-unready-percentage`.
-const MAX_UNREADY: usize = 45;
 
 /// The process of an autoscaler with these settings.
 pub fn process(settings: Settings) -> CustomProcess {
-    settings.process_halting_above(MAX_UNREADY)
-}
-
-impl Settings {
-    /// The process of an autoscaler that does nothing while a higher percentage of the nodes is not ready.
-    pub fn process_halting_above(self, max_unready: usize) -> CustomProcess {
-        process_of(Autoscaler { settings: self, max_unready })
-    }
-}
-
-fn process_of(autoscaler: Autoscaler) -> CustomProcess {
     let spec = CustomSpec {
         watches: Vec::new(),
         reads: caches::KINDS.into(),
@@ -69,25 +56,19 @@ fn process_of(autoscaler: Autoscaler) -> CustomProcess {
         burst: 10,
         elects: true,
         first: vec![(Kind::Lease, Key::new(NAMESPACE, NAME))],
-        program: Some(Program(Arc::new(autoscaler))),
+        program: Some(Program(Arc::new(settings))),
         ..CustomSpec::of(NAME, Kind::Node)
     };
     CustomProcess { spec: Arc::new(spec), replica: CustomProcess::ONLY }
 }
 
-#[derive(Debug)]
-struct Autoscaler {
-    settings: Settings,
-    max_unready: usize,
-}
-
-impl Scripts for Autoscaler {
+impl Scripts for Settings {
     fn reconcile(&self, _: &str, run: Reconcile<'_>) -> Ran {
         let memory = Memory::read(run.memory);
         match run.kind {
-            Kind::Lease => scan::scan(&self.settings, self.max_unready, &run, memory),
+            Kind::Lease => scan::scan(self, &run, memory),
             Kind::ConfigMap => status::write(&run, &memory),
-            _ => removal::step(&self.settings, &run, memory),
+            _ => removal::step(self, &run, memory),
         }
     }
 
@@ -95,7 +76,7 @@ impl Scripts for Autoscaler {
         if kind != Kind::Lease {
             return None;
         }
-        scan::idle_until(caches::Caches(caches), &Memory::read(memory), self.settings.wall(now))
+        scan::idle_until(caches::Caches(caches), &Memory::read(memory), self.wall(now))
     }
 }
 

@@ -32,15 +32,14 @@ const BACKOFF_RESET: Duration = Duration::from_secs(3 * 3_600);
 /// So many unready nodes never halt it; Kubernetes: `--ok-total-unready-count`.
 const OK_UNREADY: usize = 3;
 
-/// `max_unready` is the percentage of unready nodes above which nothing is done.
-pub(crate) fn scan(settings: &Settings, max_unready: usize, run: &Reconcile<'_>, mut memory: Memory) -> Ran {
+pub(crate) fn scan(settings: &Settings, run: &Reconcile<'_>, mut memory: Memory) -> Ran {
     let caches = Caches(&run.caches);
     let now = run.started;
     let mut logged = settle_machines(settings, caches, &mut memory, now);
     memory.backoff.retain(|_, until| Instant::from_nanos(*until) > now);
     memory.unremovable.retain(|_, until| Instant::from_nanos(*until) > now);
     let again = Again::After(settings.scan_interval);
-    if is_unhealthy(caches, &memory, max_unready) {
+    if is_unhealthy(caches, &memory, settings.max_total_unready_percentage) {
         memory.unneeded.clear();
         logged.push(own_event(EventType::Warning, "ClusterUnhealthy", "Cluster is unhealthy".to_owned()));
         logged.extend(report(settings, caches, &mut memory, false));

@@ -20,6 +20,8 @@ pub struct Settings {
     pub max_nodes_total: usize,
     /// Time for a new machine to join the cluster, after which its group is left alone for a while.
     pub max_node_provision_time: Duration,
+    /// With a higher percentage of unready nodes, nothing is done.
+    pub max_total_unready_percentage: usize,
     pub scale_down_enabled: bool,
     pub scale_down_delay_after_add: Duration,
     pub scale_down_unneeded_time: Duration,
@@ -83,6 +85,7 @@ impl Settings {
             scan_interval: Duration::from_secs(10),
             max_nodes_total: 0,
             max_node_provision_time: Duration::from_secs(900),
+            max_total_unready_percentage: 45,
             scale_down_enabled: true,
             scale_down_delay_after_add: Duration::from_secs(600),
             scale_down_unneeded_time: Duration::from_secs(600),

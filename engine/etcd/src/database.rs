@@ -125,11 +125,7 @@ impl Database {
     /// Removes a batch of compacted records and commits. Returns the duration, and whether more batches follow. A full
     /// batch is committed a second time, and only that commit makes its pages free; after a last batch that was not
     /// full, they become free with the next commit.
-    pub fn compact_step(&mut self, work: Work) -> (Duration, bool) {
-        self.compact_batch(CompactionPace::DEFAULT.batch, work)
-    }
-
-    pub(crate) fn compact_batch(&mut self, batch: usize, work: Work) -> (Duration, bool) {
+    pub(crate) fn compact_step(&mut self, batch: usize, work: Work) -> (Duration, bool) {
         let count = self.compacted.len().min(batch);
         if count == 0 {
             self.touch(work);
@@ -244,7 +240,9 @@ mod tests {
         database.settle(at(100, &settings, &disk));
         let full = database.in_use();
         database.add_compacted((2..2_502).map(record).collect());
-        let steps = (0..).take_while(|_| database.compact_step(at(200, &settings, &disk)).1).count();
+        let steps = (0..)
+            .take_while(|_| database.compact_step(CompactionPace::DEFAULT.batch, at(200, &settings, &disk)).1)
+            .count();
         assert_eq!(steps, 2, "and the third is the last");
         database.settle(at(300, &settings, &disk));
         database.force(at(400, &settings, &disk));

@@ -66,7 +66,7 @@ impl<V: Value> Member<V> {
         let member = self.me;
         let now = out.now();
         let work = Work { member, now, seed: setup.seed, settings: setup.settings, disk: &self.disk };
-        let (took, more) = self.database.compact_batch(self.compaction_pace.batch, work);
+        let (took, more) = self.database.compact_step(self.compaction_pace.batch, work);
         if took > Duration::ZERO {
             self.metrics.backend_commit.observe(took);
         }

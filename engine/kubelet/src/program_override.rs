@@ -5,7 +5,6 @@
 //! Models: nothing of Kubernetes; it stands for the programs.
 
 use kernel::out::RecordId;
-use protocol::trace::Origin;
 use std::sync::Arc;
 
 use super::state::{Ending, PodWorker, Run};
@@ -13,13 +12,8 @@ use super::{Context, Kubelet};
 pub use protocol::kubelet::{Override, ProgramOverride, StandingOverride};
 
 impl Kubelet {
-    /// Adds an override for pods that start later.
-    pub fn add_standing_override(&mut self, word: &Arc<StandingOverride>) {
-        self.add_standing_override_for(word, Origin::Script.as_cause());
-    }
-
-    /// Like `add_standing_override`, and names the cause of the probes' results.
-    pub fn add_standing_override_for(&mut self, word: &Arc<StandingOverride>, cause: RecordId) {
+    /// Adds an override for pods that start later, with the cause of the probes' results.
+    pub fn add_standing_override(&mut self, word: &Arc<StandingOverride>, cause: RecordId) {
         self.standing.retain(|(before, _)| !word.covers(before));
         self.standing.push((word.clone(), cause));
     }

@@ -234,10 +234,6 @@ pub struct SeenNode {
     pub devices: Arc<dyn SeenDevices>,
 }
 
-// The view of the devices is only read, so a panic cannot leave it half changed.
-impl std::panic::UnwindSafe for SeenNode {}
-impl std::panic::RefUnwindSafe for SeenNode {}
-
 /// The scheduler's view of all devices. Few plugins ask for it, so it is read only when they do.
 pub trait SeenDevices: std::fmt::Debug + Send + Sync {
     /// The free part of each card of a class that a node reaches, from 0 to 1.

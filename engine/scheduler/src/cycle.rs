@@ -15,7 +15,7 @@ use super::diagnosis::{self, fit_error};
 use super::explain::{self, Explanation, Woken};
 use super::framework::{Cycle, Decision, Profile};
 use super::plugins::{self, Candidate, ClaimPlan, OwnFailure, PodVolumes, volumes_on};
-use super::preemption::{PostFilter, find_stranded_claim, run_post_filter};
+use super::preemption::{PostFilter, find_stranded_claim, post_filter};
 use super::queue::Reported;
 use super::reasons::Reason;
 use super::refusals::{Nomination, Refusal};
@@ -155,7 +155,7 @@ impl Scheduler {
         let mut offset = |n| setup.rng("kube-scheduler", "preemption", &pod.key.name, attempt.into()).below(n);
         let has_error = decision.failure.is_some() || decision.find_device_error().is_some();
         let post_filter = (decision.chosen.is_none() && decision.nodes > 0 && !has_error)
-            .then(|| run_post_filter(&cycle, &mut decision, &mut self.cache, &mut offset, explain));
+            .then(|| post_filter(&cycle, &mut decision, &mut self.cache, &mut offset, explain));
         let needs_devices = self.cache.devices.are_needed_by(&pod);
         let devices = needs_devices.then(|| self.conclude_devices(&cycle, &decision).map(Box::new)).flatten();
         let explanation = woken.map(|woken| {

@@ -243,7 +243,7 @@ mod tests {
         let profile = Profile::default();
         let cycle = Cycle { pod, profile: &profile, explain: true };
         let mut decision = cycle.run(cache, &mut 0, &mut |_| 0);
-        let rescue = decision.chosen.is_none().then(|| post_filter(&cycle, &mut decision, cache, &mut |_| 0));
+        let rescue = decision.chosen.is_none().then(|| post_filter(&cycle, &mut decision, cache, &mut |_| 0, true));
         explanation(&decision, rescue.as_ref(), &pod.spec, cache, (&Profile::default(), 1, Woken::Added))
     }
 

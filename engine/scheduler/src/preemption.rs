@@ -82,17 +82,9 @@ pub const NO_VICTIMS: &str = "No preemption victims found for incoming pod";
 const NOT_HELPFUL: &str = "Preemption is not helpful for scheduling";
 
 /// Runs PostFilter for a pod without a feasible node. `offset(n)` is a number below n.
-pub fn post_filter(
-    cycle: &Cycle<'_>,
-    decision: &mut Decision,
-    cache: &mut Cache,
-    offset: &mut dyn FnMut(u64) -> u64,
-) -> PostFilter {
-    run_post_filter(cycle, decision, cache, offset, true)
-}
-
+///
 /// Without `lists_nodes`, the field `tried` may stay empty. Only explanations read it, and it slows a long queue down.
-pub(crate) fn run_post_filter(
+pub fn post_filter(
     cycle: &Cycle<'_>,
     decision: &mut Decision,
     cache: &mut Cache,
@@ -397,7 +389,7 @@ mod tests {
         let cycle = Cycle { pod, profile: &profile, explain: false };
         let mut decision = cycle.run(cache, &mut 0, &mut |_| 0);
         assert_eq!(decision.chosen, None);
-        post_filter(&cycle, &mut decision, cache, &mut |_| 0)
+        post_filter(&cycle, &mut decision, cache, &mut |_| 0, true)
     }
 
     fn victims(result: PostFilter) -> (u32, String) {

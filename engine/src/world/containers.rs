@@ -22,7 +22,7 @@ impl World {
     /// Sets probe results for pods that start later, on any node.
     pub fn override_standing(&mut self, standing: StandingOverride) {
         let standing = Arc::new(standing);
-        self.kubelets.iter_mut().for_each(|kubelet| kubelet.add_standing_override_for(&standing, self.cause));
+        self.kubelets.iter_mut().for_each(|kubelet| kubelet.add_standing_override(&standing, self.cause));
     }
 
     /// Whether every regular container of a pod on the n-th node accepts connections.

@@ -173,7 +173,7 @@ impl World {
         for node in server.awake_nodes() {
             let kubelet = &self.kubelets[node as usize];
             if kubelet.pods_without_memory().is_none() {
-                server.add_memory_on(node, |pod| u64::try_from(kubelet.pod_memory_without_demand(pod, now)?).ok());
+                server.add_memory(node, |pod| u64::try_from(kubelet.pod_memory_without_demand(pod, now)?).ok());
             }
             if !server.knows_programs(node, kubelet.pods_version()) {
                 let version = kubelet.has_constant_usage(now).then(|| kubelet.pods_version());

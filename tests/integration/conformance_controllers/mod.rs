@@ -36,6 +36,7 @@ use wavetank_engine::objects::quantity::Quantity;
 use wavetank_engine::objects::suffix::safe_encode;
 use wavetank_engine::objects::template_hash;
 use wavetank_engine::protocol::backoff::{Backoff, ItemBackoff};
+use wavetank_engine::protocol::flags::AutoscalerFlags;
 use wavetank_engine::protocol::scheduler::profile::Profile;
 
 /// Limit on the printed differences of a kind.
@@ -354,7 +355,7 @@ fn ago(seconds: &Value) -> Instant {
 
 fn resource_utilization(input: &Value) -> Value {
     let target = int(&input["targetUtilization"]);
-    match asked(input, &|question| question.resource_utilization(target)) {
+    match asked(input, &|question| question.resource_utilization(target, &AutoscalerFlags::default())) {
         Ok(outcome) => json!({ "replicas": outcome.replicas, "utilization": outcome.percent,
             "rawAverage_milli": outcome.average, "error": null }),
         Err(error) => json!({ "replicas": 0, "utilization": 0, "rawAverage_milli": 0, "error": error }),
@@ -363,7 +364,7 @@ fn resource_utilization(input: &Value) -> Value {
 
 fn average_value(input: &Value) -> Value {
     let target = input["targetAverageValue_milli"].as_i64().expect("a target");
-    match asked(input, &|question| question.average_value(target)) {
+    match asked(input, &|question| question.average_value(target, &AutoscalerFlags::default())) {
         Ok(outcome) => json!({ "replicas": outcome.replicas, "usage_milli": outcome.average, "error": null }),
         Err(error) => json!({ "replicas": 0, "usage_milli": 0, "error": error }),
     }
@@ -407,7 +408,7 @@ fn normalized(input: &Value) -> Value {
     let behavior = (!input["behavior"].is_null()).then(|| {
         let mut behavior = serde_json::from_value(input["behavior"].clone()).expect("a behavior");
         default_behavior(&mut behavior);
-        Behavior::of(&behavior)
+        Behavior::of(&behavior, AutoscalerFlags::default().downscale_stabilization)
     });
     let events = |events: &Value| {
         let event = |event: &Value| ScaleEvent { change: int(&event["change"]), at: ago(&event["age_s"]) };
@@ -425,7 +426,8 @@ fn normalized(input: &Value) -> Value {
         current: int(&input["currentReplicas"]),
         desired: int(&input["metricDesiredReplicas"]),
     };
-    let outcome = normalize(sizes, behavior.as_ref(), &mut history, NOW);
+    let outcome =
+        normalize(AutoscalerFlags::default().downscale_stabilization, sizes, behavior.as_ref(), &mut history, NOW);
     let condition = |is: bool, (reason, message): (&str, &str)| {
         let status = if is { "True" } else { "False" };
         json!({ "status": status, "reason": reason, "message": message })

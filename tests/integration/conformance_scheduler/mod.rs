@@ -239,7 +239,7 @@ fn failure(cycle: &Cycle<'_>, decision: &mut Decision, cache: &mut Cache) -> Val
     if decision.chosen.is_some() {
         return json!({"fit_error_message": null, "preemption": null});
     }
-    let result = post_filter(cycle, decision, cache, &mut |_| 0);
+    let result = post_filter(cycle, decision, cache, &mut |_| 0, true);
     let name = |index: u32| cache.nodes().get(index).name().to_string();
     let in_vain = |tried: &[(u32, InVain)]| -> BTreeMap<String, Value> {
         let why = |why: &InVain| match why {

@@ -359,13 +359,9 @@ impl MetricsServer {
         Some(meter.points).filter(is_own).or_else(by_key)
     }
 
-    /// Completes the latest scrape by the memory that pods use besides their demand, which kubelets know. [bytes]
-    pub fn add_memory(&mut self, used: impl Fn(u32, Uid) -> Option<u64>) {
-        self.awake_nodes().into_iter().for_each(|node| self.add_memory_on(node, |pod| used(node, pod)));
-    }
-
-    /// The same for one of [`MetricsServer::awake_nodes`].
-    pub fn add_memory_on(&mut self, node: u32, used: impl Fn(Uid) -> Option<u64>) {
+    /// Completes the latest scrape of one of [`MetricsServer::awake_nodes`] by the memory that pods use besides their
+    /// demand, which kubelets know. [bytes]
+    pub fn add_memory(&mut self, node: u32, used: impl Fn(Uid) -> Option<u64>) {
         for uid in &self.nodes[node as usize].pods {
             if let Some(more) = used(*uid)
                 && let Some(points) = self.meters.get_index_of(uid).and_then(|place| self.points_of(place))

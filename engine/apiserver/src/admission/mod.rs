@@ -45,13 +45,9 @@ pub fn admit_create(cache: &WatchCache, object: &Object) -> Result<(), Status> {
     admit_namespace(cache, kind, &meta.namespace, name_or_prefix(object))
 }
 
-/// Changes a pod as admission does, whether it was typed or made from a template.
-pub fn admit_pod(cache: &WatchCache, namespace: &Name, name: &str, pod: &mut api::Pod) -> Result<(), Status> {
-    admit_pod_with(cache, namespace, name, pod, true)
-}
-
-/// The same; `accounts`: whether the plugin ServiceAccount is enabled.
-pub(crate) fn admit_pod_with(
+/// Changes a pod as admission does, whether it was typed or made from a template. `accounts`: whether the plugin
+/// ServiceAccount is enabled.
+pub(crate) fn admit_pod(
     cache: &WatchCache,
     namespace: &Name,
     name: &str,
@@ -113,7 +109,7 @@ pub fn admit_made(cache: &WatchCache, pod: &mut Pod) -> Result<(), Status> {
     let metadata = meta::ObjectMeta { annotations, ..meta::ObjectMeta::default() };
     let mut made = api::Pod { metadata, spec: Some(spec), status: None };
     defaulting::pod(&mut made);
-    admit_pod(cache, &pod.meta.namespace, name, &mut made)?;
+    admit_pod(cache, &pod.meta.namespace, name, &mut made, true)?;
     let mut spec = made.spec.unwrap_or_default();
     pod.node = spec.node_name.take().map(|node| node.as_str().into()).or(pod.node.take());
     for (own, added) in

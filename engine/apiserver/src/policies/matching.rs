@@ -172,7 +172,7 @@ fn version_for(
     };
     let rules: Vec<Rule> = items(&resources[field]).iter().filter(is_named).map(Rule::of).collect();
     let has_rule = |version: &Name| {
-        rules.iter().any(|rule| rule.matches_in(operation, request.kind, version, request.subresource.as_str()))
+        rules.iter().any(|rule| rule.matches(operation, request.kind, version, request.subresource.as_str()))
     };
     let others =
         if resources["matchPolicy"] == "Exact" { Vec::new() } else { served_versions(context.cache, request.kind) };

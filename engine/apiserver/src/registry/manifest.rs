@@ -36,7 +36,7 @@ pub fn created(context: &mut Context<'_>, value: &Value) -> Result<Object, Statu
             pod.spec.get_or_insert_default(),
             context.setup.flags.api_server.tolerations,
         );
-        admission::admit_pod_with(context.cache, &key.namespace, &shown, pod, !context.setup.bare)?;
+        admission::admit_pod(context.cache, &key.namespace, &shown, pod, !context.setup.bare)?;
     }
     if let Decoded::PersistentVolumeClaim(claim) = &mut decoded {
         admission::priority::default_storage(context.cache, claim);
@@ -62,7 +62,7 @@ pub fn created(context: &mut Context<'_>, value: &Value) -> Result<Object, Statu
         defaulting::read_back(&mut decoded);
     }
     let mut errors = strategy::admin_access(context, &decoded);
-    errors.extend(validation::create_in(&decoded, context.request.options.built_in_version()));
+    errors.extend(validation::create(&decoded, context.request.options.built_in_version()));
     context.mendable(refuse(kind, &name, &errors), || decoded.to_json())?;
     defaulting::read_back(&mut decoded);
     context.warnings.extend(validation::warnings(&decoded));
@@ -173,7 +173,7 @@ fn replaced(context: &mut Context<'_>, mut new: Decoded, current: &Arc<Object>) 
         (Decoded::Pod(new), Decoded::Pod(old)) if ephemeral => validation::update_ephemeral_containers(new, old),
         (Decoded::Pod(new), Decoded::Pod(old)) if resize => validation::resize(new, old),
         _ if context.request.subresource == Subresource::Status => validation::update_status(&new, &old),
-        _ => validation::update_in(&new, &old, context.request.options.built_in_version()),
+        _ => validation::update(&new, &old, context.request.options.built_in_version()),
     };
     context.mendable(refuse(kind, &current.meta().name, &errors), || new.to_json())?;
     if context.request.subresource == Subresource::None {

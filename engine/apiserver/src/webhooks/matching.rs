@@ -51,12 +51,12 @@ impl ApiServer {
         let kind = request.kind;
         let part = request.subresource.as_str();
         let requested = request.requested_version();
-        if webhook.rules.iter().any(|rule| rule.matches_in(operation, kind, requested, part)) {
+        if webhook.rules.iter().any(|rule| rule.matches(operation, kind, requested, part)) {
             return Some(requested.into());
         }
         let served = if webhook.exact { Vec::new() } else { served_versions(&self.cache, kind) };
         let mut rules = webhook.rules.iter();
-        rules.find_map(|rule| served.iter().find(|version| rule.matches_in(operation, kind, version, part))).cloned()
+        rules.find_map(|rule| served.iter().find(|version| rule.matches(operation, kind, version, part))).cloned()
     }
 
     /// Whether the selectors of a webhook of the stage match the objects as they are now.

@@ -1,6 +1,5 @@
 //! The bytes of a file. Zeros at the end take no memory, so that files made with `dd` or `truncate` may be large.
 
-use std::panic::UnwindSafe;
 use std::sync::{Arc, LazyLock};
 
 use crate::Errno;
@@ -14,14 +13,14 @@ pub struct Content(Form);
 #[derive(Clone, Debug)]
 enum Form {
     Known(Bytes),
-    Later(Arc<LazyLock<Bytes, Box<dyn FnOnce() -> Bytes + Send + UnwindSafe>>>),
+    Later(Arc<LazyLock<Bytes, Box<dyn FnOnce() -> Bytes + Send>>>),
     Watched(Arc<Watched>),
 }
 
 #[derive(Debug)]
 struct Watched {
     bytes: Bytes,
-    first_read: LazyLock<(), Box<dyn FnOnce() + Send + UnwindSafe>>,
+    first_read: LazyLock<(), Box<dyn FnOnce() + Send>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -53,12 +52,12 @@ impl PartialEq for Content {
 impl Content {
     /// Content that takes long to make, such as a certificate. `make` is called when the content or its length is first
     /// asked for; copying it, and comparing it with a copy, do not ask.
-    pub fn later(make: impl FnOnce() -> Vec<u8> + Send + UnwindSafe + 'static) -> Self {
+    pub fn later(make: impl FnOnce() -> Vec<u8> + Send + 'static) -> Self {
         Content(Form::Later(Arc::new(LazyLock::new(Box::new(|| Bytes::of(make()))))))
     }
 
     /// Content that calls `on_read` when its bytes are first read or changed. Asking for the length is no read.
-    pub fn watched(data: Vec<u8>, on_read: impl FnOnce() + Send + UnwindSafe + 'static) -> Self {
+    pub fn watched(data: Vec<u8>, on_read: impl FnOnce() + Send + 'static) -> Self {
         let watched = Watched { bytes: Bytes::of(data), first_read: LazyLock::new(Box::new(on_read)) };
         Content(Form::Watched(Arc::new(watched)))
     }

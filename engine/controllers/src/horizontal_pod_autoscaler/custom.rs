@@ -74,7 +74,8 @@ impl Sync<'_> {
             let metrics: PodMetrics<'_> = ready.into_iter().map(|pod| (pod, share)).collect();
             let pods: Vec<Pod<'_>> = self.pods("", None).collect();
             let tolerances = self.tolerances();
-            Question { now, resource: "", current, pods: &pods, metrics: &metrics, tolerances }.average_value(goal)
+            Question { now, resource: "", current, pods: &pods, metrics: &metrics, tolerances }
+                .average_value(goal, &self.inputs.flags)
         };
         let wrap = |error: &str| format!("failed to get pods metric value: {error}");
         let found = calculate().map_err(|error| self.failure("FailedGetPodsMetric", error, wrap, routine))?;

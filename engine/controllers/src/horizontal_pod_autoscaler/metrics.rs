@@ -155,7 +155,7 @@ impl Sync<'_> {
                 let of = format!("{} of {} pods measured", metrics.len(), pods.len());
                 if average {
                     let goal = target.average_value.as_ref().and_then(|goal| Quantity::parse(&goal.0).ok());
-                    let found = question.average_value_with(goal.map_or(0, Quantity::milli), &self.inputs.flags)?;
+                    let found = question.average_value(goal.map_or(0, Quantity::milli), &self.inputs.flags)?;
                     let goal = goal.map_or_else(String::new, Quantity::canonical);
                     let measured = format!("{resource} {} of {goal}, {of}", milli(found.average));
                     let value =
@@ -165,7 +165,7 @@ impl Sync<'_> {
                     return Ok(Proposal { replicas: found.replicas, name, status, measured, sampled });
                 }
                 let goal = target.average_utilization.unwrap_or_default();
-                let found = question.resource_utilization_with(goal, &self.inputs.flags)?;
+                let found = question.resource_utilization(goal, &self.inputs.flags)?;
                 let measured = format!("{resource} {}% of {goal}%, {of}", found.percent);
                 let value = MetricValueStatus {
                     average_utilization: Some(found.percent),

@@ -9,11 +9,6 @@
 use k8s_openapi::api::autoscaling::v2::{HPAScalingRules, HorizontalPodAutoscalerBehavior};
 
 use kernel::{Duration, Instant};
-use protocol::flags::ManagerFlags;
-
-/// Time for which a higher recommendation delays scaling down; Kubernetes:
-/// --horizontal-pod-autoscaler-downscale-stabilization, 5 min.
-pub const DOWNSCALE_STABILIZATION: Duration = ManagerFlags::DEFAULT.autoscalers.downscale_stabilization;
 
 /// The state that is kept for each autoscaler.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -127,13 +122,9 @@ const TOO_MANY: Reason = ("TooManyReplicas", "the desired replica count is more 
 const TOO_FEW: Reason = ("TooFewReplicas", "the desired replica count is less than the minimum replica count");
 const WITHIN: Reason = ("DesiredWithinRange", "the desired count is within the acceptable range");
 
-/// Limits `sizes.desired` and adds the recommendation to the history.
-pub fn normalize(sizes: Sizes, behavior: Option<&Behavior>, history: &mut History, now: Instant) -> Normalized {
-    normalize_within(DOWNSCALE_STABILIZATION, sizes, behavior, history, now)
-}
-
-/// The same with another `window` for scaling down without a behavior.
-pub(super) fn normalize_within(
+/// Limits `sizes.desired` and adds the recommendation to the history. `window` delays scaling down if there is no
+/// behavior.
+pub fn normalize(
     window: Duration,
     sizes: Sizes,
     behavior: Option<&Behavior>,
@@ -155,11 +146,8 @@ pub(super) fn normalize_within(
 }
 
 impl Behavior {
-    pub fn of(behavior: &HorizontalPodAutoscalerBehavior) -> Behavior {
-        Behavior::with_default_window(behavior, DOWNSCALE_STABILIZATION)
-    }
-
-    pub(super) fn with_default_window(behavior: &HorizontalPodAutoscalerBehavior, window: Duration) -> Behavior {
+    /// `window` applies to scaling down, unless the behavior states its own.
+    pub fn of(behavior: &HorizontalPodAutoscalerBehavior, window: Duration) -> Behavior {
         let up = behavior.scale_up.as_ref();
         let down = behavior.scale_down.as_ref();
         Behavior { up: Rules::of(up, Duration::ZERO), down: Rules::of(down, window) }
@@ -327,6 +315,8 @@ fn period_start(current: i32, policy: &Policy, history: &History, now: Instant) 
 mod tests {
     use super::*;
 
+    const WINDOW: Duration = protocol::flags::ManagerFlags::DEFAULT.autoscalers.downscale_stabilization;
+
     fn at(seconds: u64) -> Instant {
         Instant::START + Duration::from_secs(seconds)
     }
@@ -344,9 +334,9 @@ mod tests {
     fn a_scale_down_waits_until_the_higher_recommendation_is_five_minutes_old() {
         let mut history = History::default();
         history.begin(10, at(0));
-        let held = normalize(sizes(10, 2), None, &mut history, at(300));
+        let held = normalize(WINDOW, sizes(10, 2), None, &mut history, at(300));
         assert_eq!((held.replicas, held.able), (10, DOWN_STABILIZED));
-        let free = normalize(sizes(10, 2), None, &mut history, at(301));
+        let free = normalize(WINDOW, sizes(10, 2), None, &mut history, at(301));
         assert_eq!((free.replicas, free.able, free.is_limited), (2, READY, false));
         assert_eq!(history.recommendations.len(), 2, "the outdated one is overwritten");
     }
@@ -354,10 +344,10 @@ mod tests {
     #[test]
     fn without_behavior_a_scale_up_at_most_doubles_or_reaches_four() {
         let mut history = History::default();
-        let up = normalize(sizes(3, 15), None, &mut history, at(0));
+        let up = normalize(WINDOW, sizes(3, 15), None, &mut history, at(0));
         assert_eq!((up.replicas, up.limited, up.is_limited), (6, UP_LIMIT, true));
-        assert_eq!(normalize(sizes(1, 15), None, &mut history, at(1)).replicas, 4);
-        assert_eq!(normalize(sizes(15, 40), None, &mut history, at(2)).limited, TOO_MANY);
+        assert_eq!(normalize(WINDOW, sizes(1, 15), None, &mut history, at(1)).replicas, 4);
+        assert_eq!(normalize(WINDOW, sizes(15, 40), None, &mut history, at(2)).limited, TOO_MANY);
     }
 
     #[test]
@@ -366,12 +356,12 @@ mod tests {
         let mut history = History::default();
         history.scaled(Some(&behavior), 2, 5, at(0));
         // Two replicas at the start of the period, so the maximum is six.
-        let up = normalize(sizes(5, 12), Some(&behavior), &mut history, at(30));
+        let up = normalize(WINDOW, sizes(5, 12), Some(&behavior), &mut history, at(30));
         assert_eq!((up.replicas, up.limited), (6, UP_LIMIT));
-        let later = normalize(sizes(5, 12), Some(&behavior), &mut history, at(60));
+        let later = normalize(WINDOW, sizes(5, 12), Some(&behavior), &mut history, at(60));
         assert_eq!(later.replicas, 9);
         history.scaled(Some(&behavior), 9, 5, at(61));
-        let down = normalize(sizes(5, 1), Some(&behavior), &mut history, at(62));
+        let down = normalize(WINDOW, sizes(5, 1), Some(&behavior), &mut history, at(62));
         assert_eq!((down.replicas, down.limited), (4, DOWN_LIMIT), "half of the nine of a minute ago");
         history.scaled(Some(&behavior), 5, 7, at(200));
         assert_eq!(history.ups.len(), 1, "the outdated change is overwritten");
@@ -382,9 +372,9 @@ mod tests {
         let behavior = Behavior { up: rules(60, false, 100, 15), down: rules(300, true, 100, 15) };
         let mut history = History::default();
         history.begin(3, at(0));
-        let held = normalize(sizes(3, 9), Some(&behavior), &mut history, at(30));
+        let held = normalize(WINDOW, sizes(3, 9), Some(&behavior), &mut history, at(30));
         assert_eq!((held.replicas, held.able), (3, UP_STABILIZED));
-        let free = normalize(sizes(3, 9), Some(&behavior), &mut history, at(60));
+        let free = normalize(WINDOW, sizes(3, 9), Some(&behavior), &mut history, at(60));
         assert_eq!((free.replicas, free.able), (9, READY));
     }
 }

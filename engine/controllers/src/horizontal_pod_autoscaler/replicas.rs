@@ -12,14 +12,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::PodSpec;
 use kernel::{Duration, Instant};
 use objects::effective::{self, Side, is_sidecar};
-use protocol::flags::{AutoscalerFlags, ManagerFlags};
-
-/// Time after a pod's start in which its CPU usage is not representative; Kubernetes:
-/// --horizontal-pod-autoscaler-cpu-initialization-period, 5 min.
-pub const CPU_INITIALIZATION_PERIOD: Duration = ManagerFlags::DEFAULT.autoscalers.cpu_initialization;
-/// Time after a pod's start in which a change to unready counts as part of the start; Kubernetes:
-/// --horizontal-pod-autoscaler-initial-readiness-delay, 30 s.
-pub const INITIAL_READINESS_DELAY: Duration = ManagerFlags::DEFAULT.autoscalers.initial_readiness_delay;
+use protocol::flags::AutoscalerFlags;
 
 /// The error is the message of the autoscaler's condition.
 type Computed<T> = Result<T, String>;
@@ -176,11 +169,7 @@ impl<'a> Question<'a> {
     ///
     /// # Errors
     /// With upstream's message, if there are no pods, requests or measurements.
-    pub fn resource_utilization(&self, target: i32) -> Computed<Utilization> {
-        self.resource_utilization_with(target, &AutoscalerFlags::default())
-    }
-
-    pub(super) fn resource_utilization_with(&self, target: i32, flags: &AutoscalerFlags) -> Computed<Utilization> {
+    pub fn resource_utilization(&self, target: i32, flags: &AutoscalerFlags) -> Computed<Utilization> {
         self.pods_exist()?;
         if let Some(amounts) = self.amounts_if_all_count(flags) {
             let (ratio, percent, average) = utilization(&amounts, target)?;
@@ -220,11 +209,7 @@ impl<'a> Question<'a> {
     ///
     /// # Errors
     /// With upstream's message, if there are no pods or measurements.
-    pub fn average_value(&self, target: i64) -> Computed<AverageValue> {
-        self.average_value_with(target, &AutoscalerFlags::default())
-    }
-
-    pub(super) fn average_value_with(&self, target: i64, flags: &AutoscalerFlags) -> Computed<AverageValue> {
+    pub fn average_value(&self, target: i64, flags: &AutoscalerFlags) -> Computed<AverageValue> {
         self.pods_exist()?;
         let groups = self.group(flags);
         let mut metrics = self.counted(&groups);
@@ -394,7 +379,7 @@ mod tests {
     fn ask(pods: &[Pod<'_>], metrics: &PodMetrics<'_>, target: i32) -> Result<Utilization, String> {
         let current = pods.len() as i32;
         let question = Question { now: NOW, resource: "cpu", current, pods, metrics, tolerances: TOLERANCES };
-        question.resource_utilization(target)
+        question.resource_utilization(target, &AutoscalerFlags::default())
     }
 
     #[test]

@@ -9,7 +9,7 @@ use k8s_openapi::api::autoscaling::v2::{HorizontalPodAutoscalerSpec, HorizontalP
 
 use super::Inputs;
 use super::metrics::{Failure, Proposal};
-use super::normalize::{Behavior, DOWN_LIMIT, History, Normalized, READY, Sizes, UP_LIMIT, normalize_within};
+use super::normalize::{Behavior, DOWN_LIMIT, History, Normalized, READY, Sizes, UP_LIMIT, normalize};
 use super::status::{ABLE, ACTIVE, LIMITED, set_condition};
 use super::targets::Member;
 use crate::scale::{Scale, Target};
@@ -175,10 +175,7 @@ impl<'a> Sync<'a> {
     }
 
     fn behavior(&self) -> Option<Behavior> {
-        self.spec()
-            .behavior
-            .as_ref()
-            .map(|it| Behavior::with_default_window(it, self.inputs.flags.downscale_stabilization))
+        self.spec().behavior.as_ref().map(|it| Behavior::of(it, self.inputs.flags.downscale_stabilization))
     }
 
     fn unknown_kind(&mut self, routine: &mut Routine<'_>) -> Step<String> {
@@ -288,7 +285,7 @@ impl<'a> Sync<'a> {
     /// Limits the proposal and sets the conditions accordingly.
     fn normalize(&mut self, sizes: Sizes, wanted: &Wanted, routine: &mut Routine<'_>) -> i32 {
         let behavior = self.behavior();
-        let Normalized { replicas, able, limited, is_limited } = normalize_within(
+        let Normalized { replicas, able, limited, is_limited } = normalize(
             self.inputs.flags.downscale_stabilization,
             sizes,
             behavior.as_ref(),

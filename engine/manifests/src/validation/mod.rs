@@ -93,12 +93,9 @@ use objects::kind::Kind;
 use objects::versions::EVENTS;
 
 /// The errors of a new object. The object must have been defaulted and admitted, with namespace and name filled in.
-pub fn create(object: &Decoded) -> Vec<FieldError> {
-    create_in(object, None)
-}
-
-/// The same for a request in `version`, if that is not the one that the server stores.
-pub fn create_in(object: &Decoded, version: Option<&str>) -> Vec<FieldError> {
+///
+/// `version`: that of the request, if it is not the one that the server stores.
+pub fn create(object: &Decoded, version: Option<&str>) -> Vec<FieldError> {
     let mut errors = before_allocation(object);
     if !errors.is_empty() {
         return errors.into_vec();
@@ -171,12 +168,9 @@ fn before_allocation(object: &Decoded) -> Errors {
 
 /// The errors of an update from `old` to `new`, both of the same kind. The server must have copied what a client cannot
 /// change (uid if absent, creation and deletion times, and the resourceVersion if absent).
-pub fn update(new: &Decoded, old: &Decoded) -> Vec<FieldError> {
-    update_in(new, old, None)
-}
-
-/// The same for a request in `version`, if that is not the one that the server stores.
-pub fn update_in(new: &Decoded, old: &Decoded, version: Option<&str>) -> Vec<FieldError> {
+///
+/// `version`: that of the request, if it is not the one that the server stores.
+pub fn update(new: &Decoded, old: &Decoded, version: Option<&str>) -> Vec<FieldError> {
     let mut errors = before_allocation(new);
     if !errors.is_empty() {
         return errors.into_vec();

@@ -69,7 +69,7 @@ fn answer_to_create(kind: Kind, strict: bool, value: &Value) -> Result<Decoded, 
     }
     object.metadata_mut().uid.get_or_insert("00000000-0000-4000-8000-000000000000".to_owned());
     prepare_for_create(&mut object);
-    let errors = create(&object);
+    let errors = create(&object, None);
     if errors.is_empty() {
         return Ok(object);
     }
@@ -88,7 +88,7 @@ fn answer_to_update(old: &Decoded, value: &Value) -> Result<(), Answer> {
         admit_pod_update(new, old);
     }
     prepare_for_update(&mut new, old);
-    let errors = update(&new, old);
+    let errors = update(&new, old, None);
     if errors.is_empty() {
         return Ok(());
     }

@@ -126,12 +126,8 @@ impl Rule {
         }
     }
 
-    pub fn matches(&self, operation: &str, kind: crate::Kind, subresource: &str) -> bool {
-        self.matches_in(operation, kind, kind.api_version(), subresource)
-    }
-
-    /// The same for a request in another group or version than the stored one.
-    pub fn matches_in(&self, operation: &str, kind: crate::Kind, api_version: &str, subresource: &str) -> bool {
+    /// Whether the rule covers a request; `api_version` need not be the stored one.
+    pub fn matches(&self, operation: &str, kind: crate::Kind, api_version: &str, subresource: &str) -> bool {
         let one = |list: &[String], wanted: &str| list.iter().any(|item| item == "*" || item == wanted);
         let (group, version) = api_version.rsplit_once('/').unwrap_or(("", api_version));
         let scope = match self.scope.as_str() {

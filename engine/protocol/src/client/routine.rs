@@ -6,7 +6,6 @@
 //! are first reached. So the state of a worker is a value: inputs and replies.
 
 use std::fmt;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
 use super::connection::Call;
@@ -104,11 +103,6 @@ pub type Then<'a> = &'a dyn Fn(usize, &Outcome, &mut Asked);
 pub struct ReplyHandler(Arc<HandleReply>);
 
 type HandleReply = dyn Fn(usize, &Outcome, &mut Asked) + Send + Sync;
-
-// A handler only reads what it has captured, so it is unwind safe. Without these two lines, the types that hold a
-// handler would not be.
-impl UnwindSafe for ReplyHandler {}
-impl RefUnwindSafe for ReplyHandler {}
 
 impl fmt::Debug for ReplyHandler {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -6,7 +6,6 @@
 //! execute it from its start for each.
 
 use std::fmt::Debug;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use typed_arena::Arena;
@@ -20,7 +19,7 @@ pub trait Program: Clone + Debug + Default + Send + 'static {
     /// The state of a loop that needs none of the earlier answers.
     type Loop: Clone + Debug + Send + 'static;
     /// Why the program has failed, for a host that would otherwise have to read its standard error.
-    type Error: Clone + Debug + Send + Sync + Unpin + UnwindSafe + RefUnwindSafe + 'static;
+    type Error: Clone + Debug + Send + Sync + 'static;
 
     /// A call that needs no answer: a program that the host has given up stops at it.
     const NO_CALL: Self::Call;
@@ -124,9 +123,6 @@ pub enum ReadingKind {
     Version,
 }
 
-/// With `P::Error` in a field, `derive` would add a bound to the released implementations of [`Run`].
-pub type Errors<P> = Vec<<P as Program>::Error>;
-
 /// The result of [`run`].
 #[derive(Clone, Debug)]
 pub struct Run<P: Program> {
@@ -140,7 +136,7 @@ pub struct Run<P: Program> {
     /// Watches that the process has closed, by their number among those it has opened, from 0.
     pub closed: Vec<usize>,
     /// What a program that is done has reported as errors.
-    pub errors: Errors<P>,
+    pub errors: Vec<P::Error>,
     /// A replay reports the same readings again.
     pub readings: Vec<Reading>,
 }

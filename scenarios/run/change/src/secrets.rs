@@ -64,7 +64,7 @@ impl WrittenSecret {
             Err(error) => return vec![Effect::Refused { field: None, message: error.0, is_immutable: false }],
         };
         defaulting::apply(&mut decoded.object);
-        let errors = validation::create(&decoded.object);
+        let errors = validation::create(&decoded.object, None);
         if !errors.is_empty() {
             let status = validation::invalid_status(Kind::Secret, &who.name, &errors);
             return vec![describe_refusal(&Status::deserialize(status).expect("the API server makes valid statuses"))];

@@ -404,10 +404,6 @@ fn nodes(
 }
 
 /// A node as a script describes it; `node` has the defaults.
-pub fn node(node: NodeSpec, value: &Value) -> Result<NodeSpec, String> {
-    read_node(node, value).map_err(|error| error.to_string())
-}
-
 pub fn read_node(mut node: NodeSpec, value: &Value) -> Result<NodeSpec, Diagnostic> {
     let Value::Object(map) = value else {
         return Err(format!("a node must be a map like #{{ name: \"a\", cpu: \"4\" }}, not {value}").into());

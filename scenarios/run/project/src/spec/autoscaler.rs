@@ -94,11 +94,12 @@ pub(super) fn join(value: Option<&Value>, setup: &mut Setup) -> Result<(), Diagn
     ] {
         *setting = if map.contains_key(key) { flag(map, key)? } else { *setting };
     }
-    setup.custom.push(match number(map, "max_total_unready_percentage")? {
-        None => autoscaler::process(settings),
-        Some(percentage @ ..=100) => settings.process_halting_above(percentage as usize),
+    match number(map, "max_total_unready_percentage")? {
+        None => {}
+        Some(percentage @ ..=100) => settings.max_total_unready_percentage = percentage as usize,
         Some(more) => return Err(format!("`max_total_unready_percentage` must be at most 100, not {more}").into()),
-    });
+    }
+    setup.custom.push(autoscaler::process(settings));
     Ok(())
 }
 

@@ -93,7 +93,7 @@ pub(super) fn validate_job(job: &Value) -> Result<(), Diagnostic> {
     decoded.object.metadata_mut().uid = Some("0".to_owned());
     defaulting::apply(&mut decoded.object);
     defaulting::prepare_for_create(&mut decoded.object);
-    validation::create(&decoded.object).first().map_or(Ok(()), |error| Err(Diagnostic::new(error)))
+    validation::create(&decoded.object, None).first().map_or(Ok(()), |error| Err(Diagnostic::new(error)))
 }
 
 /// Refuses each value that would have no effect. Empty ones, which `kubectl create --dry-run` writes, do not count.

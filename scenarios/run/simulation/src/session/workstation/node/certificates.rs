@@ -5,7 +5,6 @@
 //! Signing takes long and few runs read a certificate, so each is made when it is first read.
 
 use std::net::IpAddr;
-use std::panic::UnwindSafe;
 use std::sync::OnceLock;
 
 use certificates::{Authority, Certificate, Hash, Terms};
@@ -45,7 +44,7 @@ const AUTHORITIES: [(&str, &str, &[&str]); 3] = [
     ("ca", "kubernetes", &[""]),
 ];
 
-fn later(make: impl FnOnce() -> String + Send + UnwindSafe + 'static) -> Content {
+fn later(make: impl FnOnce() -> String + Send + 'static) -> Content {
     Content::later(|| make().into_bytes())
 }
 
