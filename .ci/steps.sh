@@ -32,6 +32,16 @@ step() {
   return "$code"
 }
 
+# passes COUNT COMMAND...: runs one test program. Cargo alone succeeds if a renamed test no longer matches a filter.
+passes() {
+  local count=$1
+  shift
+  "$@" | tee "$logs/passes" || return
+  grep -q "^test result: ok\. $count passed" "$logs/passes" && return
+  echo "error: expected $count tests to run; correct their names in .ci/checks" >&2
+  return 1
+}
+
 # in_background NAME COMMAND...: starts a command that gets the CPU time which the steps leave.
 in_background() {
   local name=$1

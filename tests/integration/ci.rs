@@ -89,6 +89,27 @@ fn the_long_check_that_has_waited_longest_runs_first() {
 
 #[test]
 #[ignore = "needs flock"]
+fn a_late_run_leaves_out_only_long_checks() {
+    let project = Project::new();
+    project.shell("sed -i '/^run_long_checks/i SECONDS=9000; step echo usual' .ci/checks; echo two > slow/own");
+
+    let output = project.shell(".ci/run");
+    assert!(output.contains("== echo usual") && output.contains("Left out: slow, which is DUE"), "{output}");
+}
+
+#[test]
+#[ignore = "needs flock"]
+fn a_named_test_that_does_not_run_or_fails_stops_the_run() {
+    let project = Project::new();
+    project.shell("echo 'step passes 3 bash -c \"$TESTS\"' >> .ci/checks");
+    project.shell("TESTS='echo test result: ok. 3 passed' .ci/run");
+
+    assert!(project.shell("! TESTS='echo test result: ok. 2 passed' .ci/run").contains("expected 3 tests"));
+    assert!(project.shell("! TESTS='echo test result: ok. 3 passed; false' .ci/run").contains("FAILED"));
+}
+
+#[test]
+#[ignore = "needs flock"]
 fn a_build_is_kept_unless_it_is_too_large_or_from_the_future() {
     let project = Project::new();
     project.shell("head -c 3M /dev/urandom > ../kept/target/big; .ci/run; test -e ../kept/target/big");
