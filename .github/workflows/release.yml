@@ -16,16 +16,16 @@ jobs:
   browser:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: The tag is the version
         if: github.ref_type == 'tag'
         run: grep -xF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown
       - run: scenarios/web/browser/build.sh
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: browser
           path: target/browser/files
@@ -39,15 +39,15 @@ jobs:
         system: [ubuntu-24.04, ubuntu-24.04-arm, macos-15, macos-15-intel, windows-2025]
     runs-on: ${{ matrix.system }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.13"
       - if: runner.os == 'Linux'
-        uses: mamba-org/setup-micromamba@v2
-      - uses: actions/download-artifact@v5
+        uses: mamba-org/setup-micromamba@v3
+      - uses: actions/download-artifact@v8
         with:
           name: browser
           path: target/browser/files
@@ -58,12 +58,12 @@ jobs:
         run: |
           tar -xzf target/package/*.tar.gz -C target --strip-components=1
           scenarios/packaging/fingerprints.sh target/bin/wavetank > "fingerprints-${{ matrix.system }}.txt"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages-${{ matrix.system }}
           path: target/package
           if-no-files-found: error
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: fingerprints-${{ matrix.system }}
           path: fingerprints-*.txt
@@ -73,7 +73,7 @@ jobs:
     needs: packages
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: fingerprints-*
           merge-multiple: true
@@ -86,7 +86,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: packages-*
           merge-multiple: true

@@ -14,7 +14,7 @@ if [ "${1:-}" = --install ] && [ ! -f "$schema" ]; then
     command -v actionlint > /dev/null ||
         micromamba create --quiet --yes --prefix "$tools/conda" --override-channels --channel conda-forge actionlint
     python3 -m venv "$tools/python"
-    "$tools/python/bin/pip" install --quiet check-jsonschema==0.39.0
+    "$tools/python/bin/pip" install --quiet check-jsonschema==0.40.0
     (cd "$tools" && tar xzf "$(npm pack --silent @microsoft/jest-sarif@1.0.0-beta.0)")
 fi
 
