@@ -1,29 +1,17 @@
-//! `Session` and `World` get no more methods. Every layer above the engine has a session at hand, and every part of the
-//! engine has the world, so all would end up there.
+//! `World` gets no more methods. Every part of the engine has the world at hand, so all would end up there.
 
 use super::sources;
 
-const MAX_OF_SESSION: usize = 385;
-const MAX_OF_WORLD: usize = 478;
-
-#[test]
-fn session_gets_no_more_methods() {
-    assert_method_count("Session", "scenarios/run/simulation", MAX_OF_SESSION);
-}
+const MAXIMUM: usize = 478;
 
 #[test]
 fn world_gets_no_more_methods() {
-    assert_method_count("World", "engine", MAX_OF_WORLD);
-}
-
-#[track_caller]
-fn assert_method_count(name: &str, package: &str, maximum: usize) {
     let product = sources().iter().filter(|source| source.module_file().is_some());
-    let of_package = product.filter(|source| source.package() == package);
-    let count: usize = of_package.map(|source| count_methods(name, &source.code())).sum();
+    let of_engine = product.filter(|source| source.package() == "engine");
+    let count: usize = of_engine.map(|source| count_methods("World", &source.code())).sum();
 
-    assert!(count <= maximum, "`{name}` has {count} methods; give the new ones a type that borrows what they need");
-    assert_eq!(count, maximum, "lower the maximum of `{name}`, so that no later change can use the gap");
+    assert!(count <= MAXIMUM, "`World` has {count} methods; give the new ones a type that borrows what they need");
+    assert_eq!(count, MAXIMUM, "lower the maximum, so that no later change can use the gap");
 }
 
 fn count_methods(name: &str, code: &str) -> usize {

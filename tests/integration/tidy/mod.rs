@@ -40,7 +40,8 @@ impl File {
     /// Its path within its package's `src`; `None` for tests, examples and benchmarks.
     fn module_file(&self) -> Option<&str> {
         let path = self.name.strip_prefix(self.package())?.strip_prefix("/src/")?;
-        let is_test = |part: &str| matches!(part.trim_end_matches(".rs"), "tests" | "testing") || part.ends_with("_tests.rs");
+        let is_test =
+            |part: &str| matches!(part.trim_end_matches(".rs"), "tests" | "testing") || part.ends_with("_tests.rs");
         (!path.split('/').any(is_test)).then_some(path)
     }
 

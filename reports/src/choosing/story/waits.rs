@@ -132,7 +132,7 @@ pub(super) fn describe_trouble(trouble: &Trouble) -> String {
 pub(super) fn describe_period(trouble: &Trouble) -> String {
     let stay = &trouble.stay;
     let length = if stay.has_ended { format!("for {}", short(trouble.measure_length())) } else { "on".to_owned() };
-    let detail = String::from_iter(stay.detail.iter().map(|detail| format!(" ({detail})")));
+    let detail = stay.detail.as_ref().map(|detail| format!(" ({detail})")).unwrap_or_default();
     format!("from {} {length}{detail}", write_instant(stay.period.0))
 }
 

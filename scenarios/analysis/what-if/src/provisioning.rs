@@ -159,7 +159,7 @@ impl Provisioning {
         let mut lines = vec![format!(
             "Karpenter{} starts the cheapest instance type that wavetank knows, and the node joins after {boot}; \
              `--autoscaler off` turns Karpenter off",
-            String::from_iter(all)
+            all.unwrap_or_default()
         )];
         let types = InstanceType::list_bundled();
         let unknown = self.pools.iter().filter(|pool| pool.is_on_aws).flat_map(|pool| pool.list_unknown_labels(&types));

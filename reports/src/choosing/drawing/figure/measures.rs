@@ -67,7 +67,7 @@ pub(super) fn has_measures(text: &str) -> bool {
 /// There is a finder for each run of the figure, and each run gets its own value.
 pub(super) fn fill_in(text: &str, finders: &[Finder<'_>]) -> Result<String, FigureError> {
     let mut pieces = text.split('{');
-    let mut filled = String::from_iter(pieces.next());
+    let mut filled = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         match split_measure(piece) {
             Some((measure, rest)) => {

@@ -59,7 +59,7 @@ fn write_item(
     // One patch is part of the answer. Many would push the next finding off the screen.
     let open = if fixes.len() == 1 { " open" } else { "" };
     let write_fix = |fix: &Fix| {
-        let yaml = String::from_iter(fix.yaml.iter().map(|yaml| format!("<pre>{}</pre>", escaped(yaml))));
+        let yaml = fix.yaml.as_ref().map(|yaml| format!("<pre>{}</pre>", escaped(yaml))).unwrap_or_default();
         let caption = mark_code(&caption(fix));
         format!("<details class=\"remedy\"{open}><summary>Remedy for {caption}</summary>{yaml}</details>\n")
     };
