@@ -17,6 +17,16 @@ pub fn micro_time(at: Instant) -> MicroTime {
     MicroTime(Timestamp::from_microsecond(micros).unwrap_or_default())
 }
 
+/// The API's timestamps are those of jiff 0.2, which k8s-openapi uses. Schedules take those of the current jiff.
+pub fn from_api(time: Timestamp) -> jiff::Timestamp {
+    jiff::Timestamp::new(time.as_second(), time.subsec_nanosecond()).expect("both versions have the same range")
+}
+
+/// The opposite of [`from_api`].
+pub fn to_api(time: jiff::Timestamp) -> Timestamp {
+    Timestamp::new(time.as_second(), time.subsec_nanosecond()).expect("both versions have the same range")
+}
+
 /// The instant of a timestamp.
 pub fn instant(time: &Time) -> Instant {
     let nanos = time.0.as_nanosecond() - i128::from(EPOCH_NS);

@@ -9,7 +9,7 @@
 use jiff::Timestamp;
 use jiff::civil::Weekday;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
-use jiff::{SignedDuration, ToSpan, Zoned};
+use jiff::{SignedDuration, ToSpan, ZonedDateTime};
 
 use kernel::Duration;
 
@@ -101,7 +101,8 @@ impl Fields {
     fn next(&self, after: Timestamp, zone: &TimeZone) -> Option<Timestamp> {
         let has = |set: u64, number: i8| number >= 0 && set >> number & 1 == 1;
         // Start at the next whole minute.
-        let mut at = Timestamp::from_second((after.as_second().div_euclid(60) + 1) * 60).ok()?.to_zoned(zone.clone());
+        let mut at =
+            Timestamp::from_second((after.as_second().div_euclid(60) + 1) * 60).ok()?.to_zoned_datetime(zone.clone());
         let last = at.year().checked_add(5)?;
         loop {
             if at.year() > last {
@@ -122,7 +123,7 @@ impl Fields {
         }
     }
 
-    fn day(&self, at: &Zoned) -> bool {
+    fn day(&self, at: &ZonedDateTime) -> bool {
         let weekday = match at.weekday() {
             Weekday::Sunday => 0,
             day => day.to_monday_one_offset(),

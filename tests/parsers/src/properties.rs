@@ -151,7 +151,7 @@ pub fn duration(text: &str) {
         assert_eq!((again.milli(), again.value()), (quantity.milli(), quantity.value()));
     }
     if let (Ok(schedule), Some(zone)) = (Schedule::parse(text), objects::schedule::zone("UTC")) {
-        let now = objects::moment::time(Instant::START).0;
+        let now = objects::moment::from_api(objects::moment::time(Instant::START).0);
         assert!(schedule.next(now, &zone).is_none_or(|next| next > now));
     }
 }

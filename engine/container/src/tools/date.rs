@@ -5,7 +5,7 @@
 use jiff::civil::DateTime;
 use jiff::fmt::strtime;
 use jiff::tz::TimeZone;
-use jiff::{Span, Timestamp, Zoned};
+use jiff::{Span, Timestamp, ZonedDateTime};
 
 use super::options::Options;
 use crate::System;
@@ -22,8 +22,8 @@ pub(crate) fn local_stamp(system: &System<'_>, seconds: i64, format: &str) -> St
     text
 }
 
-fn at(seconds: i64, nanoseconds: i32, zone: TimeZone) -> Zoned {
-    Timestamp::new(seconds, nanoseconds).unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(zone)
+fn at(seconds: i64, nanoseconds: i32, zone: TimeZone) -> ZonedDateTime {
+    Timestamp::new(seconds, nanoseconds).unwrap_or(Timestamp::UNIX_EPOCH).to_zoned_datetime(zone)
 }
 
 pub(crate) fn zone(system: &System<'_>) -> TimeZone {
@@ -33,7 +33,7 @@ pub(crate) fn zone(system: &System<'_>) -> TimeZone {
 }
 
 /// An unknown directive stays as it is.
-pub(crate) fn formatted(time: &Zoned, format: &str) -> String {
+pub(crate) fn formatted(time: &ZonedDateTime, format: &str) -> String {
     let mut out = String::new();
     let mut rest = format;
     while let Some(start) = rest.find('%') {
@@ -144,34 +144,34 @@ pub(crate) fn compact(system: &System<'_>, text: &str) -> Option<i64> {
     let rest = digits.get(digits.len() - 8..)?;
     let part = |at: usize| rest.get(at..at + 2);
     let text = format!("{year}-{}-{}T{}:{}:{seconds}", part(0)?, part(2)?, part(4)?, part(6)?);
-    Some(text.parse::<DateTime>().ok()?.to_zoned(zone(system)).ok()?.timestamp().as_second())
+    Some(text.parse::<DateTime>().ok()?.to_zoned_datetime(zone(system)).ok()?.timestamp().as_second())
 }
 
-fn done(system: &mut System<'_>, time: &Zoned, format: &str) -> Result<i32, i32> {
+fn done(system: &mut System<'_>, time: &ZonedDateTime, format: &str) -> Result<i32, i32> {
     system.print(formatted(time, format) + "\n");
     Ok(0)
 }
 
 /// The times that `-d` takes; `relative`: also `yesterday` and `2 hours ago`.
-fn parsed(text: &str, now: &Zoned, relative: bool) -> Option<Zoned> {
+fn parsed(text: &str, now: &ZonedDateTime, relative: bool) -> Option<ZonedDateTime> {
     let zone = now.time_zone().clone();
     if let Some(seconds) = text.strip_prefix('@') {
         let (whole, _) = seconds.split_once('.').unwrap_or((seconds, ""));
         return Some(at(whole.parse().ok()?, 0, zone));
     }
     if let Ok(time) = text.replacen(' ', "T", 1).parse::<Timestamp>() {
-        return Some(time.to_zoned(zone));
+        return Some(time.to_zoned_datetime(zone));
     }
     if let Ok(time) = text.parse::<DateTime>() {
-        return time.to_zoned(zone).ok();
+        return time.to_zoned_datetime(zone).ok();
     }
     if let Ok(time) = text.parse::<jiff::civil::Time>() {
-        return now.datetime().date().to_datetime(time).to_zoned(zone).ok();
+        return now.datetime().date().to_datetime(time).to_zoned_datetime(zone).ok();
     }
     if relative { related(text, now) } else { None }
 }
 
-fn related(text: &str, now: &Zoned) -> Option<Zoned> {
+fn related(text: &str, now: &ZonedDateTime) -> Option<ZonedDateTime> {
     let text = text.to_ascii_lowercase();
     let ago = text.ends_with(" ago");
     let mut time = now.clone();

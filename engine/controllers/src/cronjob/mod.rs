@@ -282,7 +282,7 @@ impl Sync<'_> {
                 return Ok(None);
             }
         };
-        let now = moment::micro_time(routine.started()).0;
+        let now = moment::from_api(moment::micro_time(routine.started()).0);
         let past = Past::of(&cron, &schedule, &zone, now);
         if past.missed > MANY && past.latest.is_some() {
             let advice = "Set or decrease .spec.startingDeadlineSeconds or check clock skew";
@@ -294,13 +294,13 @@ impl Sync<'_> {
         if let Some(deadline) = spec.starting_deadline_seconds
             && between(due, now) > Duration::from_secs(u64::try_from(deadline).unwrap_or(0))
         {
-            let time = due.to_zoned(TimeZone::UTC).strftime("%a, %d %b %Y %H:%M:%S %z").to_string();
+            let time = due.to_zoned_datetime(TimeZone::UTC).strftime("%a, %d %b %Y %H:%M:%S %z").to_string();
             let message = format!("Missed scheduled time to start a job: {time}");
             self.record_event(EventType::Warning, "MissSchedule", message, routine);
             return Ok(wait);
         }
         let name = format!("{}-{}", cron.meta.name, due.as_second().div_euclid(60));
-        let same_time = |time: &k8s_openapi::apimachinery::pkg::apis::meta::v1::Time| time.0 == due;
+        let same_time = |time: &k8s_openapi::apimachinery::pkg::apis::meta::v1::Time| time.0 == moment::to_api(due);
         let listed = self.active().iter().any(|reference| reference.name.as_deref() == Some(&*name));
         if listed || cron.api.status.as_ref().and_then(|s| s.last_schedule_time.as_ref()).is_some_and(same_time) {
             return Ok(wait);
@@ -367,7 +367,7 @@ impl Sync<'_> {
             field_path: None,
         });
         self.set_active(active);
-        let time = k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(due);
+        let time = k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(moment::to_api(due));
         self.report(|status| status.last_schedule_time = Some(time));
         Ok(true)
     }
@@ -379,7 +379,7 @@ impl Sync<'_> {
         let meta = template.metadata.clone().unwrap_or_default();
         let owner = controller_reference(Kind::CronJob, &cron.meta);
         let mut annotations = meta.annotations.unwrap_or_default();
-        let scheduled = due.to_zoned(zone.clone()).strftime("%Y-%m-%dT%H:%M:%S%:z").to_string();
+        let scheduled = due.to_zoned_datetime(zone.clone()).strftime("%Y-%m-%dT%H:%M:%S%:z").to_string();
         annotations.insert(SCHEDULED.to_owned(), scheduled.replace("+00:00", "Z"));
         let value = json!({
             "apiVersion": "batch/v1", "kind": "Job",
@@ -426,7 +426,7 @@ impl Past {
     fn of(cron: &Resource<CronJob>, schedule: &Schedule, zone: &TimeZone, now: Timestamp) -> Past {
         let spec = &cron.api.spec;
         let last = cron.api.status.as_ref().and_then(|status| status.last_schedule_time.as_ref()).map(|time| time.0);
-        let mut earliest = last.unwrap_or(moment::time(cron.meta.created).0);
+        let mut earliest = moment::from_api(last.unwrap_or(moment::time(cron.meta.created).0));
         if let Some(deadline) = spec.starting_deadline_seconds {
             let from = Timestamp::from_second(now.as_second().saturating_sub(deadline)).unwrap_or(earliest);
             earliest = earliest.max(from);

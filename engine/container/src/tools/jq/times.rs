@@ -6,7 +6,7 @@
 use jiff::civil::DateTime;
 use jiff::fmt::strtime::BrokenDownTime;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 
 use super::value::{Error, ValR, Value, fail};
 use crate::tools::date::formatted;
@@ -16,7 +16,7 @@ fn instant(value: &Value, name: &str) -> Result<Timestamp, Error> {
     Timestamp::from_second(seconds.floor() as i64).map_err(|_| fail(format!("{name}: the time is out of range")))
 }
 
-fn parts(time: &Zoned, fraction: f64) -> Value {
+fn parts(time: &ZonedDateTime, fraction: f64) -> Value {
     let second = f64::from(time.second()) + fraction;
     let numbers = [
         f64::from(time.year()),
@@ -32,7 +32,7 @@ fn parts(time: &Zoned, fraction: f64) -> Value {
 }
 
 pub(super) fn broken_down(value: &Value, zone: &TimeZone) -> ValR {
-    let time = instant(value, "gmtime()")?.to_zoned(zone.clone());
+    let time = instant(value, "gmtime()")?.to_zoned_datetime(zone.clone());
     let seconds = value.number().unwrap_or(0.0);
     Ok(parts(&time, seconds - seconds.floor()))
 }
@@ -56,17 +56,17 @@ fn date_time(value: &Value, message: &str) -> Result<DateTime, Error> {
 
 pub(super) fn seconds(value: &Value) -> ValR {
     let time = date_time(value, "mktime requires array of 6 numbers")?;
-    let time = time.to_zoned(TimeZone::UTC).map_err(|_| fail("invalid gmtime representation"))?;
+    let time = time.to_zoned_datetime(TimeZone::UTC).map_err(|_| fail("invalid gmtime representation"))?;
     Ok(Value::from(time.timestamp().as_second() as f64))
 }
 
 pub(super) fn format(value: &Value, format: &Value, zone: &TimeZone) -> ValR {
     let Some(format) = format.text() else { return Err(fail("strftime/1 requires a string format")) };
     let time = match value.number() {
-        Some(_) => instant(value, "strftime/1")?.to_zoned(zone.clone()),
+        Some(_) => instant(value, "strftime/1")?.to_zoned_datetime(zone.clone()),
         None => {
             let time = date_time(value, "strftime/1 requires parsed datetime inputs")?;
-            time.to_zoned(zone.clone()).map_err(|_| fail("invalid gmtime representation"))?
+            time.to_zoned_datetime(zone.clone()).map_err(|_| fail("invalid gmtime representation"))?
         }
     };
     Ok(Value::from(formatted(&time, format)))
@@ -78,7 +78,7 @@ pub(super) fn parse(value: &Value, format: &Value) -> ValR {
     };
     // `Z` stands for itself: the time is universal.
     let time = BrokenDownTime::parse(&**format, &**text).and_then(|time| time.to_datetime());
-    let time = time.and_then(|time| time.to_zoned(TimeZone::UTC));
+    let time = time.and_then(|time| time.to_zoned_datetime(TimeZone::UTC));
     let time = time.map_err(|_| fail(format!("date \"{text}\" does not match format \"{format}\"")))?;
     Ok(parts(&time, 0.0))
 }
