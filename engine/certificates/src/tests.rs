@@ -78,3 +78,25 @@ fn a_changed_request_is_refused() {
     assert_eq!(Authority::of_cluster(0).sign(&request, &Order::default()), None);
     assert_eq!(Request::from_pem("-----BEGIN CERTIFICATE REQUEST-----\n!\n-----END CERTIFICATE REQUEST-----"), None);
 }
+
+#[test]
+fn a_stored_key_of_the_smallest_size_still_signs() {
+    let stored = include_str!("stored.pem");
+    let key = PrivateKey::from_pem(stored).expect("a key");
+    let certificate = Certificate::from_pem(stored).expect("a certificate");
+    assert!(certificate.is_signed_by(&certificate));
+    assert_eq!(key.to_pem(false) + &certificate.to_pem(), stored);
+
+    let subject = certificate.subject();
+    let (from, until) = certificate.validity();
+    let extensions = certificate.extensions();
+    let terms = Terms { serial: certificate.serial(), from, until, extensions, hash: Hash::Sha256 };
+    assert_eq!(Certificate::issue(&subject, &key.public(), &subject, &key, terms), certificate);
+}
+
+#[test]
+fn keys_have_at_least_512_bits() {
+    assert_eq!(PrivateKey::generate(511, numbers(1)), None);
+    let (modulus, _) = PrivateKey::generate(512, numbers(1)).expect("a key").public().numbers().expect("an RSA key");
+    assert_eq!(modulus.len(), 64);
+}
