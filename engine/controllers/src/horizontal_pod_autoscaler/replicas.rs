@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::PodSpec;
 use kernel::{Duration, Instant};
 use objects::effective::{self, Side, is_sidecar};
-use protocol::flags::AutoscalerFlags;
+use protocol::flags::{AutoscalerFlags, ManagerFlags};
 
 /// The error is the message of the autoscaler's condition.
 type Computed<T> = Result<T, String>;
