@@ -103,7 +103,7 @@ fn describe_optional(inventory: &Inventory, need: &UnmetNeed) -> Option<Note> {
     if !was_met || need.usage == Usage::Grants || is_still_stored(inventory, need) {
         return None;
     }
-    let key = String::from_iter(need.part.iter().map(|key| format!("the key {key} of ")));
+    let key = need.part.as_ref().map(|key| format!("the key {key} of ")).unwrap_or_default();
     let text = format!("no longer finds {key}{}; its pods are assumed to work without that", to_subject(&need.target));
     Some(Note::about_assumption(&to_subject(&need.user), text))
 }
