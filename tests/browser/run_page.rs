@@ -98,7 +98,8 @@ fn run(script: &Script) -> Run {
 
 /// Writes the page of a run and returns its address.
 fn write(run: &Run, page: &Path) -> String {
-    let html = artifacts::run_page::html(run, "</script><img src=x onerror=alert(0)>");
+    let html =
+        artifacts::run_page::html(run, "</script><img src=x onerror=alert(0)>", &wavetank_reports::Theme::light());
     std::fs::write(page, html.expect("charts").expect("a page")).expect("a writable folder");
     format!("file://{}", page.display())
 }

@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use figures::chart_request::{Request, Sections};
+use figures::chart_request::{FigureRequest, read_chart_data};
 use script::{Options, Run, Script, Unwatched};
 use wavetank_reports::canvas::Scene;
+use wavetank_reports::drawing::{ChartData, Look};
 use wavetank_reports::pictures::{Detail, Kind};
 use wavetank_reports::{Size, Theme};
 
@@ -19,8 +20,12 @@ fn run(text: &str) -> Run {
     run
 }
 
-fn draw(run: &Run, request: &Request) -> Scene {
-    request.scene(run.session.as_ref().expect("a session"), "x", &Theme::light()).expect("a chart")
+fn draw(run: &Run, request: &FigureRequest) -> Scene {
+    request.figure(run.session.as_ref().expect("a session"), "x", &Theme::light()).expect("a chart").scene
+}
+
+fn read(run: &Run) -> ChartData {
+    read_chart_data(run.session.as_ref().expect("a session")).expect("the records")
 }
 
 fn texts(scene: &Scene) -> Vec<&str> {
@@ -30,8 +35,8 @@ fn texts(scene: &Scene) -> Vec<&str> {
 /// Checks the chart of a bundled script in all sizes; returns its heading as a line of the list of findings.
 pub fn check(path: &Path, run: &Run) -> String {
     let name = path.file_stem().and_then(|stem| stem.to_str()).expect("a name");
-    let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
-    let scenes = Size::ALL.map(|size| (size, sections.whole(size, &Theme::light())));
+    let data = read(run);
+    let scenes = Size::ALL.map(|size| (size, data.scene(None, None, &Look::of(size), &Theme::light())));
     for (size, scene) in &scenes {
         assert!(scene.title.contains(' ') && !scene.title.starts_with(name), "{name}: {}", scene.title);
         is_tidy(scene, *size, name);
@@ -110,7 +115,7 @@ const ACTIONS: [&str; 21] = [
 fn the_alternative_text_says_what_came_of_a_command_or_a_fault() {
     let mut answers = String::new();
     for action in ACTIONS {
-        let scene = draw(&run(&format!("{WEB}{action}")), &Request::default());
+        let scene = draw(&run(&format!("{WEB}{action}")), &FigureRequest::default());
         is_tidy(&scene, Size::Slide, action);
         answers += &format!("# {}\n{}\n\n", action.lines().next().unwrap(), read_summary(&scene));
     }
@@ -125,15 +130,15 @@ fn a_fault_at_the_end_of_a_period_is_not_counted_in_it() {
         r#"{WEB} kubectl("set image deployment/web nginx=nginx:does-not-exist");
         at("40s", || crash("node/worker-1")); run_for("1m");"#
     ));
-    let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
-    let finding = sections.finding(0, 40 * SECOND).unwrap_or_default();
+    let data = read(&run);
+    let finding = data.section_finding(0, 40 * SECOND).unwrap_or_default();
     assert!(finding.contains("ImagePullBackOff") && !finding.contains("short of"), "{finding}");
 }
 
 #[test]
 fn a_run_that_ends_at_the_change_it_waited_for_has_that_change() {
     let run = run(r#"cluster(); kubectl("run a --image=nginx"); run_until(|| get("pod", "a").ready, "1m");"#);
-    let text = draw(&run, &Request::default()).description;
+    let text = draw(&run, &FigureRequest::default()).description;
     assert!(text.contains("pod/a: ready after "), "{text}");
 }
 
@@ -143,31 +148,31 @@ fn a_section_is_about_its_own_commands_and_one_that_only_reads_has_no_chart() {
         r#"{WEB} run_for(`${{((10.0 - seconds()) * 1000.0).to_int() + 1}}ms`); mark("🔥 more");
         kubectl("scale deployment web --replicas=5"); run_for("10s"); kubectl("get pods"); run_for("10s");"#
     ));
-    let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
-    let finding = |from, to| sections.finding(from * SECOND, to * SECOND).unwrap_or_default();
+    let data = read(&run);
+    let finding = |from, to| data.section_finding(from * SECOND, to * SECOND).unwrap_or_default();
     assert!(finding(0, 10).starts_with("deployment/web: 3 new pods"), "{}", finding(0, 10));
     assert!(finding(10, 20).starts_with("deployment/web: 2 new pods"), "{}", finding(10, 20));
     assert_eq!([finding(20, 30), finding(12, 12), finding(40, 50)], ["", "", ""]);
     for size in Size::ALL {
-        let scene = sections.scene(10 * SECOND, 20 * SECOND, size, &Theme::dark()).expect("a chart");
+        let scene = data.section_scene(10 * SECOND, 20 * SECOND, &Look::of(size), &Theme::dark()).expect("a chart");
         assert!(scene.description.contains(&finding(10, 20)));
         is_tidy(&scene, size, "scale");
     }
-    assert!(texts(&sections.whole(Size::Slide, &Theme::light())).contains(&"more"));
+    assert!(texts(&data.scene(None, None, &Look::of(Size::Slide), &Theme::light())).contains(&"more"));
 }
 
 #[test]
 fn a_section_that_only_reads_while_a_fault_lasts_has_no_chart() {
     let run = run(&format!(r#"{WEB} crash("node/worker-1"); run_for("2m"); kubectl("get pods"); run_for("1m");"#));
-    let sections = Sections::of(run.session.as_ref().expect("a session")).expect("the records");
-    let findings = [(0, 100), (100, 150)].map(|(from, to)| sections.finding(from * SECOND, to * SECOND).is_some());
+    let data = read(&run);
+    let findings = [(0, 100), (100, 150)].map(|(from, to)| data.section_finding(from * SECOND, to * SECOND).is_some());
     assert_eq!(findings, [true, false]);
 }
 
 #[test]
 fn pods_without_room_for_a_row_are_counted() {
     let run = run(r#"cluster(); for n in 0..30 { kubectl(`run p${n} --image=nginx`); } run_for("20s");"#);
-    let scene = draw(&run, &Request::default());
+    let scene = draw(&run, &FigureRequest::default());
     assert!(
         texts(&scene).contains(&"p0") && texts(&scene).iter().any(|text| text.contains("other")),
         "{:?}",
@@ -179,7 +184,7 @@ fn pods_without_room_for_a_row_are_counted() {
 fn pods_on_a_node_without_power_are_not_shown_as_running() {
     let run = run(&format!(r#"{WEB} run_for("5s"); crash("node/worker-1"); run_for("2m");"#));
     for kind in [None, Some(Kind::Pods), Some(Kind::Timeline)] {
-        let scene = draw(&run, &Request { kind, ..Request::default() });
+        let scene = draw(&run, &FigureRequest { kind, ..FigureRequest::default() });
         assert!(texts(&scene).contains(&"node down") && !texts(&scene).contains(&"running, not ready"), "{kind:?}");
     }
 }
@@ -188,7 +193,9 @@ fn pods_on_a_node_without_power_are_not_shown_as_running() {
 fn retries_are_drawn_only_with_all_details_and_a_write_reaches_etcd() {
     let run = run(WEB);
     let has = |kind, detail, start: &str| {
-        texts(&draw(&run, &Request { kind, detail, ..Request::default() })).iter().any(|text| text.starts_with(start))
+        texts(&draw(&run, &FigureRequest { kind, detail, ..FigureRequest::default() }))
+            .iter()
+            .any(|text| text.starts_with(start))
     };
     assert!(has(None, Detail::High, "409 Conflict") && !has(Some(Kind::Timeline), Detail::Normal, "409 Conflict"));
     assert!(has(Some(Kind::Cascade), Detail::Normal, "etcd"));

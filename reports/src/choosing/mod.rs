@@ -1,8 +1,8 @@
 //! Step 2: what to show. Each module turns a run, or several, into the content of one kind of report.
 //!
 //! * [`drawing`] – the default chart and the summary of a run, and the figures that an author describes.
-//! * [`from_trace`] – the detailed timeline, with a lane for each component.
-//! * [`pictures`] – that timeline, the series and the cascade of a run, each fitted to a slide or a page.
+//! * [`from_trace`] – reads the records: a lane for each component, the states of pods, and a partial account.
+//! * [`pictures`] – the kinds of chart that a user can name: which rows each of them has.
 //! * [`cascade`] – the steps from a command to a ready pod, as a sequence diagram.
 //! * `object_graph` – objects and their references, as a graph.
 //! * [`architecture`] – the components of a cluster, and the messages between them, step by step.

@@ -79,12 +79,7 @@ pub(super) fn sentences(accounts: [&Account; 2], names: [&str; 2]) -> Vec<String
     sentences
 }
 
-/// The differences that a figure of both runs can show, short enough for its heading.
-pub fn headlines(accounts: [&Account; 2], names: [&str; 2]) -> Vec<String> {
-    list_differing_counts(accounts, names).into_iter().map(|(name, values)| format!("{name}: {values}")).collect()
-}
-
-/// The same differences, each as its name and its two values.
+/// The differences that a figure of both runs can show, each as its name and its two values.
 pub(crate) fn list_differing_counts(accounts: [&Account; 2], [upper, lower]: [&str; 2]) -> Vec<(String, String)> {
     let [first, second] = accounts.map(facts);
     let shown = first.iter().filter(|((topic, _), _)| !matches!(topic, Topic::FailedCommands | Topic::Length));

@@ -7,7 +7,7 @@
 //!
 //! The other modules are kinds of content, which use `chart` or parts of it:
 //!
-//! * [`timeline`] – a lane for each component, a bar for each pod, and the script's marks.
+//! * [`timeline`] – the work of a component, as a row.
 //! * [`series`] – time series, in panels above a common time axis; also as a table.
 //! * [`spread`] – how figures vary between runs; `grid` – a table as a picture, with coloured cells.
 //! * [`ranking`] – named rows with stacked counts.

@@ -1,9 +1,8 @@
 //! How figures vary between runs: a panel for each figure, and a row for each configuration with the range in which
 //! most runs lie, their median, and the extremes.
 
-use crate::error::ReportError;
 use crate::layout::chart::draw::{MARGIN, draw_heading};
-use crate::painting::canvas::{self, Anchor, Area, Scene, Text};
+use crate::painting::canvas::{Anchor, Area, Scene, Text};
 use crate::painting::font::{self, Weight};
 use crate::painting::theme::{Color, Theme};
 
@@ -46,16 +45,6 @@ const ROW: f64 = 1.6;
 const NAMES: f64 = 0.3;
 /// Limit on the steps of an axis.
 const STEPS: f64 = 6.0;
-
-/// The chart as SVG.
-pub fn svg(chart: &Chart, theme: &Theme) -> Result<String, ReportError> {
-    canvas::svg(&scene(chart, theme))
-}
-
-/// The chart as PNG, with `scale` pixels for each pixel of the theme's width.
-pub fn png(chart: &Chart, theme: &Theme, scale: f64) -> Result<Vec<u8>, ReportError> {
-    canvas::png(&scene(chart, theme), scale)
-}
 
 /// The laid-out chart.
 pub fn scene(chart: &Chart, theme: &Theme) -> Scene {

@@ -1,9 +1,6 @@
 //! What the colours and shapes of charts stand for. Models of charts contain these values, and a theme colours them.
 
-use serde::{Deserialize, Serialize};
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SpanKind {
     /// A command of a user or script.
     Command,
@@ -28,20 +25,6 @@ pub enum SpanKind {
 }
 
 impl SpanKind {
-    /// In the order of the legend.
-    pub const ALL: [SpanKind; 10] = [
-        SpanKind::Command,
-        SpanKind::Request,
-        SpanKind::Write,
-        SpanKind::Reconcile,
-        SpanKind::Decision,
-        SpanKind::Image,
-        SpanKind::Container,
-        SpanKind::Waiting,
-        SpanKind::Leader,
-        SpanKind::Outage,
-    ];
-
     /// The name in the legend.
     pub fn title(self) -> &'static str {
         match self {
@@ -59,13 +42,10 @@ impl SpanKind {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TickKind {
     /// An object was read or listed.
     Read,
-    /// An object was created, changed or deleted.
-    Write,
     /// A watch delivered a change.
     Watch,
     /// An Event was recorded.
@@ -81,23 +61,10 @@ pub enum TickKind {
 }
 
 impl TickKind {
-    /// In the order of the legend.
-    pub const ALL: [TickKind; 8] = [
-        TickKind::Read,
-        TickKind::Write,
-        TickKind::Watch,
-        TickKind::Event,
-        TickKind::Bound,
-        TickKind::Conflict,
-        TickKind::Error,
-        TickKind::Other,
-    ];
-
     /// The name in the legend.
     pub fn title(self) -> &'static str {
         match self {
             TickKind::Read => "read",
-            TickKind::Write => "write",
             TickKind::Watch => "watch event",
             TickKind::Event => "Event",
             TickKind::Bound => "bound",
@@ -109,8 +76,7 @@ impl TickKind {
 }
 
 /// The state of a pod, summarised from phase, conditions and container states.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PodState {
     /// Not bound to a node.
     Pending,
@@ -162,17 +128,6 @@ impl PodState {
             PodState::Failed => "failed",
             PodState::BackOff => "back-off",
         }
-    }
-
-    /// Whether the pod is wanted and not ready yet.
-    pub fn is_on_its_way(self) -> bool {
-        use PodState::{BackOff, ContainerCreating, Pending, PullingImage, RunningNotReady, Scheduled};
-        matches!(self, Pending | Scheduled | ContainerCreating | PullingImage | RunningNotReady | BackOff)
-    }
-
-    /// Whether containers are running; such periods are drawn at full height.
-    pub fn is_running(self) -> bool {
-        matches!(self, PodState::RunningNotReady | PodState::Ready | PodState::Terminating)
     }
 }
 
@@ -264,8 +219,7 @@ impl Tone {
 }
 
 /// The meaning of a colour.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Hue {
     /// No particular meaning.
     #[default]

@@ -68,7 +68,7 @@ impl Size {
     pub fn theme(self, theme: Theme) -> Theme {
         let Measures { width, font_size, smallest, .. } = self.measures();
         let width = theme.framing().width.map_or(width, |own| self.convert_length(own) as u32);
-        theme.with_width(width).with_font_size(font_size).with_smallest(smallest).compact()
+        theme.with_width(width).with_font_size(font_size).with_smallest(smallest)
     }
 
     /// The largest height of a picture. [px]

@@ -2,7 +2,7 @@
 
 use kernel::Duration;
 use trace_file::jsonl::{Header, Reader};
-use wavetank_reports::lesson::{Lessons, Observer};
+use wavetank_reports::drawing::{ChartData, Observer};
 use wavetank_reports::series::read_csv;
 
 const SECOND: u64 = 1_000_000_000;
@@ -11,7 +11,7 @@ const HEADER: &str = r#"{"wavetank_trace":2,"seed":1,"profile":"laptop","epoch":
 const POWER_LOSS: (u64, &str) = (1, r#""by":"script","what":"fault-began","fault":"node/worker-1 down""#);
 
 /// A run of 100 seconds with these records, each at a second, and these rows of `series.csv`.
-fn run(records: &[(u64, &str)], rows: &str) -> Lessons {
+fn run(records: &[(u64, &str)], rows: &str) -> ChartData {
     let header = Header::parse(HEADER).expect("a header");
     let setup = header.setup();
     let zero = header.zero();
@@ -21,7 +21,7 @@ fn run(records: &[(u64, &str)], rows: &str) -> Lessons {
         let line = format!(r#"{{"id":{},"t":{},"cause":0,{rest}}}"#, number + 1, second * SECOND);
         observer.take(&reader.record(&line).expect("a valid line").expect("a record"));
     }
-    Lessons::new(observer, read_csv(&format!("seconds,quantity,subject,statistic,value,unit\n{rows}")), &[])
+    ChartData::new(observer, read_csv(&format!("seconds,quantity,subject,statistic,value,unit\n{rows}")))
 }
 
 #[test]
@@ -40,8 +40,8 @@ fn a_pod_of_a_saved_cluster_has_run_before_its_first_write() {
 
 #[test]
 fn a_period_within_a_fault_names_it() {
-    let lessons = run(&[(1, r#""by":"script","what":"fault-began","fault":"kube-apiserver hangs""#)], "");
-    assert_eq!(lessons.finding(Some(20 * SECOND), Some(30 * SECOND)), "fault “kube-apiserver hangs”: still active");
+    let data = run(&[(1, r#""by":"script","what":"fault-began","fault":"kube-apiserver hangs""#)], "");
+    assert_eq!(data.finding(Some(20 * SECOND), Some(30 * SECOND)), "fault “kube-apiserver hangs”: still active");
 }
 
 #[test]
@@ -49,16 +49,16 @@ fn a_part_of_a_period_of_losses_has_losses_but_not_their_number() {
     let flow = r#""by":"traffic#1","what":"traffic","object":"Service/default/web","flow":"web""#;
     let loses = format!(r#"{flow},"step":"loses","why":"refused""#);
     let lost = format!(r#"{flow},"step":"lost","lost":{{"refused":400}},"lasted":{}"#, 40 * SECOND);
-    let lessons = run(&[(10, &loses), (52, &lost)], "");
-    assert_eq!(lessons.finding(None, None), "traffic/web: 400 requests lost (refused)");
-    assert_eq!(lessons.finding(None, Some(15 * SECOND)), "traffic/web: an unknown number of requests lost");
-    assert_eq!(lessons.finding(Some(30 * SECOND), None), "traffic/web: an unknown number of requests lost");
+    let data = run(&[(10, &loses), (52, &lost)], "");
+    assert_eq!(data.finding(None, None), "traffic/web: 400 requests lost (refused)");
+    assert_eq!(data.finding(None, Some(15 * SECOND)), "traffic/web: an unknown number of requests lost");
+    assert_eq!(data.finding(Some(30 * SECOND), None), "traffic/web: an unknown number of requests lost");
 }
 
 #[test]
 fn a_period_may_begin_with_a_full_database() {
     let sizes = [(10, 1_u64 << 31), (20, 1 << 31), (30, 1 << 24)];
     let rows = sizes.map(|(second, size)| format!("{second},etcd_db_size,every member,size,{size},bytes\n")).concat();
-    let lessons = run(&[], &format!("{rows}0,etcd_db_size,,quota,2147483648,bytes\n"));
-    assert_eq!(lessons.finding(Some(5 * SECOND), None), "etcd: a database of up to 2 GiB");
+    let data = run(&[], &format!("{rows}0,etcd_db_size,,quota,2147483648,bytes\n"));
+    assert_eq!(data.finding(Some(5 * SECOND), None), "etcd: a database of up to 2 GiB");
 }

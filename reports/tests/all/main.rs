@@ -1,6 +1,6 @@
 //! The package's integration tests, in one program: each further program would be linked again after every edit.
 
-mod gallery;
+mod heatmap;
 mod lesson;
 mod pictures;
 mod series;

@@ -4,14 +4,35 @@
 use kernel::{Duration, Instant};
 use trace_file::jsonl::{Found, Header, Reader};
 use wavetank_reports::canvas::{self, Area, Scene};
+use wavetank_reports::drawing::figure::{self, Description, Figure};
+use wavetank_reports::drawing::{ChartData, Look, Observer};
 use wavetank_reports::from_trace::losses::LossPeriod;
-use wavetank_reports::pictures::{Facts, Kind, Known, Options};
+use wavetank_reports::pictures::{Facts, Kind, Known, Options, draw_story};
 use wavetank_reports::series::{Line, Panel, Point};
 use wavetank_reports::story::{Log, Story};
 use wavetank_reports::{Size, Theme};
 
+struct Run {
+    known: Known,
+    chart_data: ChartData,
+    story: Story,
+}
+
+impl Run {
+    fn draw(&self, kind: Kind, size: Size) -> Scene {
+        let (from, to) = self.chart_data.choose_period(None, None);
+        let options = Options { kind, size, from: Some(from), to: Some(to), ..Options::default() };
+        if matches!(kind, Kind::Cascade | Kind::Waterfall) {
+            return draw_story(&self.story, None, &options, &Theme::light());
+        }
+        let extras = self.known.extras(&options, false).unwrap_or_else(|problem| panic!("{kind:?}: {problem}"));
+        let run = figure::Run { name: "scheduler", lessons: &self.chart_data, extras: &extras };
+        Figure::of(&[run], &Description::default(), &Look::of(size), &Theme::light()).unwrap().scene
+    }
+}
+
 /// A run of the lab's script about the scheduler, as stored by the first version.
-fn run() -> Known {
+fn run() -> Run {
     let stored = include_str!("../../../tests/snapshots/version-1/04-scheduler.trace");
     let mut lines = stored[stored.find("{\"wavetank_trace\"").unwrap()..].lines().filter(|line| line.starts_with('{'));
     let mut header = Header::parse(lines.next().unwrap()).unwrap();
@@ -24,26 +45,28 @@ fn run() -> Known {
     let mut reader = Reader::new(&setup, zero);
     let mut facts = Facts::new(&setup, zero, end);
     let mut log = Log::new(&setup, zero);
-    let records: Vec<_> = lines.filter_map(|line| reader.record(line).unwrap()).collect();
-    records.iter().for_each(|record| facts.take(record));
-    records.iter().for_each(|record| log.take(record));
-    let mut known = facts.finish("scheduler");
-    known.story = Story::of_first_pod(&log, None, 0);
+    let mut observer = Observer::new(&setup, zero, end, &[]);
+    for record in lines.filter_map(|line| reader.record(line).unwrap()) {
+        facts.take(&record);
+        log.take(&record);
+        observer.take(&record);
+    }
+
+    let mut known = facts.finish();
     let lost = vec![("refused", 12), ("reset", 3)];
     known.losses = vec![("users".into(), vec![LossPeriod { start: 2_000_000_000, end: 3_000_000_000, lost }])];
     let points = (0..9).map(|n| Point { at: n * 1_000_000_000, value: Some(n % 4) }).collect();
     let line = Line { subject: "etcd-0".into(), points, ..Line::default() };
     known.panels =
         vec![Panel { name: "x".into(), title: "etcd: database".into(), lines: vec![line], ..Panel::default() }];
-    known
+    Run { known, chart_data: ChartData::new(observer, Vec::new()), story: Story::of_first_pod(&log, None, 0).unwrap() }
 }
 
 fn each_picture(check: impl Fn(Kind, Size, Scene)) {
-    let known = run();
+    let run = run();
     for kind in Kind::ALL {
         for size in Size::ALL {
-            let scene = known.scene(&Options { kind, size, ..Options::default() }, &Theme::light());
-            check(kind, size, scene.unwrap_or_else(|problem| panic!("{kind:?}: {problem}")));
+            check(kind, size, run.draw(kind, size));
         }
     }
 }
@@ -100,9 +123,9 @@ fn no_text_overlaps_another_or_leaves_the_picture() {
 /// Users keep these files in their repositories, so a change of the digests must be intended: look at the pictures.
 #[test]
 fn the_bytes_are_those_of_every_other_machine() {
-    let known = run();
+    let run = run();
     let digests = Kind::ALL.map(|kind| {
-        let scene = known.scene(&Options { kind, ..Options::default() }, &Theme::light()).unwrap();
+        let scene = run.draw(kind, Size::Slide);
         (kind.as_str(), fnv(canvas::svg(&scene).unwrap().as_bytes()))
     });
     assert_eq!(digests, SNAPSHOT);

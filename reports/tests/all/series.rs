@@ -100,13 +100,6 @@ fn a_chart_without_time_is_an_error_that_says_so() {
     assert!(matches!(error, Err(ReportError::EmptyRange { start: 5, end: 5, .. })));
 }
 
-#[test]
-fn a_chart_survives_json() {
-    let chart = charts::leaders();
-    let text = serde_json::to_string(&chart).unwrap();
-    assert_eq!(serde_json::from_str::<Chart>(&text).unwrap(), chart);
-}
-
 struct Rng(u64);
 
 impl Rng {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use artifacts::stored::Stored;
 use artifacts::writer::{self, Batch};
 use diagnostics::PathText;
-use figures::chart_request::{Request, is_numbered};
+use figures::chart_request::{FigureRequest, is_numbered};
 use figures::film_request::{self, ARCHITECTURE, Output};
 use wavetank_reports::Theme;
 use wavetank_reports::font::MissingGlyphs;
@@ -25,7 +25,12 @@ pub(super) struct Files<'a> {
 }
 
 /// Writes the files; returns what to print.
-pub(super) fn write(request: &Request, run: &Stored, theme: &Theme, files: &Files<'_>) -> Result<String, CommandError> {
+pub(super) fn write(
+    request: &FigureRequest,
+    run: &Stored,
+    theme: &Theme,
+    files: &Files<'_>,
+) -> Result<String, CommandError> {
     let usual = [run.folder().join(files.name.unwrap_or(&format!("{ARCHITECTURE}.svg")))];
     let paths = if files.paths.is_empty() { &usual } else { files.paths };
     let output =

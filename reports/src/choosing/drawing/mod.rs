@@ -45,9 +45,6 @@ pub struct ChartData {
     facts: Facts,
 }
 
-/// The released name of [`ChartData`].
-pub use self::ChartData as Lessons;
-
 /// How a chart is drawn.
 #[derive(Clone, Debug, Default)]
 pub struct Look {
@@ -80,8 +77,8 @@ impl Look {
 }
 
 impl ChartData {
-    /// `panels` are the measured quantities of the run. The texts of expectations have no effect.
-    pub fn new(observer: Observer<'_>, panels: Vec<Panel>, _expectations: &[String]) -> ChartData {
+    /// `panels` are the measured quantities of the run.
+    pub fn new(observer: Observer<'_>, panels: Vec<Panel>) -> ChartData {
         ChartData { facts: observer.finish(None, panels) }
     }
 

@@ -59,18 +59,13 @@ impl<'a> Faults<'a> {
         }
     }
 
-    pub fn finish(&mut self) -> Vec<Band> {
+    pub fn finish(mut self) -> Vec<Band> {
         let open = std::mem::take(&mut self.open);
         for (fault, start) in open {
             self.band(&fault, start, self.window.end);
         }
         self.bands.shared_sort_by_key(|band| band.start);
-        std::mem::take(&mut self.bands)
-    }
-
-    /// The nodes that the fault with this label has switched off.
-    pub fn nodes_without_power(&self, label: &str) -> Option<&BTreeSet<String>> {
-        self.power_losses.get(label)
+        self.bands
     }
 
     fn is_kubelet_without_power(&self, agent: Agent) -> bool {

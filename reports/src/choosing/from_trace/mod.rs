@@ -29,7 +29,7 @@ mod scheduler;
 mod traffic;
 pub(crate) mod workloads;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use kernel::Instant;
@@ -51,26 +51,14 @@ pub(crate) use self::kubelets::PRESSURES;
 use self::pods::Pods;
 use self::scheduler::Schedulers;
 use self::traffic::Users;
-pub use self::traffic::count_losses;
-use crate::layout::timeline::{Band, Lane, LaneGroup, Mark, PodBar, PodGroups, SpanKind, Timeline, version};
+pub(crate) use self::traffic::count_losses;
+use crate::layout::timeline::{Band, Lane, LaneGroup, Mark, PodBar, PodGroups, SpanKind, Timeline};
 use crate::reading::account::KnownFaults;
 pub(crate) use crate::reading::account::zone_of;
 
-/// Builds the timeline of the records between `zero` and `end`. A span that began earlier starts at `zero`, if its
-/// first record is among `records`. A span that has not ended extends to `end`.
-pub fn timeline(records: &[Record], setup: &Setup, title: &str, zero: Instant, end: Instant) -> Timeline {
-    let mut builder = Builder::new(setup, zero, end);
-    for record in records {
-        builder.take(record);
-    }
-    builder.finish(title)
-}
-
 /// Builds a timeline from records that are passed one by one, so that they need not be in memory together.
-pub struct Builder<'a> {
-    setup: &'a Setup,
+pub(crate) struct Builder<'a> {
     window: Window,
-    reported: Reported,
 
     // One reader for each part of the picture.
     clients: Clients,
@@ -85,14 +73,13 @@ pub struct Builder<'a> {
 }
 
 impl<'a> Builder<'a> {
-    /// Starts a timeline from `zero` to `end`, as [`timeline`] does.
+    /// Starts a timeline from `zero` to `end`. A span that began earlier starts at `zero`, and one that has not ended
+    /// extends to `end`.
     pub fn new(setup: &'a Setup, zero: Instant, end: Instant) -> Self {
         let window = Window { zero, end };
 
         Builder {
-            setup,
             window,
-            reported: Reported::new(setup),
             clients: Clients::new(window),
             users: Users::new(window),
             apiservers: ApiServers::new(window, setup),
@@ -111,15 +98,8 @@ impl<'a> Builder<'a> {
         self
     }
 
-    /// Handles the next record; records after the end are ignored.
+    /// Handles the next record, which must not be a duplicate: see [`Reported`]. Records after the end are ignored.
     pub fn take(&mut self, record: &Record) {
-        if self.reported.is_new(record) {
-            self.take_new(record);
-        }
-    }
-
-    /// Like `take`, for a record that is known not to be a duplicate. See [`Reported`].
-    pub(crate) fn take_new(&mut self, record: &Record) {
         if record.at > self.window.end {
             return;
         }
@@ -136,7 +116,7 @@ impl<'a> Builder<'a> {
     }
 
     /// Puts the parts of all readers together.
-    pub fn finish(mut self, title: &str) -> Timeline {
+    pub fn finish(self) -> Timeline {
         let (client, marks) = self.clients.finish();
         let mut lanes = vec![client];
         lanes.extend(self.users.finish());
@@ -146,35 +126,14 @@ impl<'a> Builder<'a> {
         lanes.extend(self.schedulers.finish());
         lanes.extend(self.kubelets.finish());
 
-        let mut pods = self.pods.finish();
-        let bands = self.faults.finish();
-        for band in &bands {
-            if let Some(nodes) = self.faults.nodes_without_power(&band.label) {
-                show_power_loss(band, nodes, &mut pods);
-            }
-        }
-
+        let pods = self.pods.finish();
         Timeline {
-            title: title.to_owned(),
-            subtitle: subtitle(self.setup),
-            start: 0,
             end: self.window.end.since(self.window.zero).as_nanos(),
             pod_groups: pod_groups(&lanes, &pods),
             lanes,
             pods,
             marks,
-            bands,
-        }
-    }
-}
-
-/// Marks the pods on the nodes that a fault has switched off. Their own records cannot show it: a kubelet without power
-/// reports nothing.
-fn show_power_loss(fault: &Band, nodes: &BTreeSet<String>, pods: &mut [PodBar]) {
-    for pod in pods {
-        let is_single_pod = pod.count == 1;
-        if is_single_pod && pod.node.as_deref().is_some_and(|node| nodes.contains(node)) {
-            pods::lose_power(pod, fault);
+            bands: self.faults.finish(),
         }
     }
 }
@@ -210,6 +169,11 @@ fn has_rollout(pods: &[PodBar]) -> bool {
     }
 
     false
+}
+
+/// The ReplicaSet of a Deployment's pod, according to its name.
+fn version(pod: &PodBar) -> Option<&str> {
+    pod.name.rsplit_once('-').map(|(version, _)| version)
 }
 
 /// Detects duplicate records of a write. With several API servers, each server reports every write, but only the first
@@ -259,12 +223,7 @@ impl Reported {
 }
 
 /// The parts that all charts of a run share: the script's marks and the bands of faults.
-pub fn marks_and_faults(records: &[Record], setup: &Setup, zero: Instant, end: Instant) -> (Vec<Mark>, Vec<Band>) {
-    marks_and_known_faults(records, setup, KnownFaults::default(), zero..end)
-}
-
-/// Like [`marks_and_faults`], but takes the kinds and targets of faults from the run's account.
-pub fn marks_and_known_faults(
+pub fn marks_and_faults(
     records: &[Record],
     setup: &Setup,
     known: KnownFaults,
@@ -285,7 +244,7 @@ pub fn marks_and_known_faults(
 }
 
 /// Whether a request belongs to the traffic of an idle cluster.
-pub fn background(from: Agent, verb: Verb, kind: Kind, subresource: Subresource) -> bool {
+pub(crate) fn background(from: Agent, verb: Verb, kind: Kind, subresource: Subresource) -> bool {
     match kind {
         Kind::Lease | Kind::Event => true,
         Kind::Node => matches!(from, Agent::Kubelet(_)) && (verb == Verb::Get || subresource == Subresource::Status),

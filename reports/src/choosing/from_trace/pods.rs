@@ -10,13 +10,13 @@ use objects::pod_terms::CpuMemory;
 use objects::suffix::ALPHABET;
 use objects::{Key, Kind, Phase};
 use protocol::client::Agent;
-use protocol::trace::note::{self, Change};
+use protocol::trace::note;
 use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 use super::merging;
 use super::workloads::Workloads;
-use crate::layout::timeline::{Band, PodBar, PodState, Segment};
+use crate::layout::timeline::{PodBar, PodState, Segment};
 use crate::reading::history::pods::{self as history, RUNNING};
 
 /// Limit on single bars of deleted pods.
@@ -52,7 +52,7 @@ impl Pods {
     /// Adds a pod that runs when the script starts. It counts as ready until it is written.
     pub fn start_with(&mut self, key: &Key, node: &str, requests: Option<CpuMemory>) {
         self.existing.insert(key, node, RUNNING).requests = requests;
-        self.update(key, self.window.zero, false);
+        self.update(key, self.window.zero);
     }
 
     /// Whether the pod is known to exist.
@@ -65,7 +65,7 @@ impl Pods {
         if let Some(pod) = self.existing.get_mut(key) {
             pod.stored = note::PodState { phase: Phase::Running, ready: true, failing: false, ..pod.stored };
         }
-        self.update(key, at, false);
+        self.update(key, at);
     }
 
     pub fn take(&mut self, record: &Record) {
@@ -77,26 +77,25 @@ impl Pods {
                     tracked.enter(None, record.at, &self.window);
                     self.merge_deleted();
                 }
-                self.update(key, record.at, matches!(change, Change::Pod { created: true, .. }));
+                self.update(key, record.at);
             }
             (What::Committed { .. }, Some((kind, key)), _) => drop(self.workloads.written(*kind, key)),
             (What::Pod { step, detail }, Some((Kind::Pod, key)), Agent::Kubelet(_)) => {
                 self.existing.note_work(key, *step, detail);
-                self.update(key, record.at, false);
+                self.update(key, record.at);
             }
             _ => {}
         }
     }
 
-    fn update(&mut self, key: &Key, at: Instant, is_created: bool) {
+    fn update(&mut self, key: &Key, at: Instant) {
         let Some(pod) = self.existing.get(key) else { return };
-        let workloads = &mut self.workloads;
+        let workloads = &self.workloads;
         let tracked = self.tracked.entry(pod.number).or_insert_with(|| {
             let name = key.name.to_string();
-            let workload = if is_created { workloads.pod_created(key) } else { None };
             let known_owner = workloads.of_pod(key).and_then(|place| workloads.get(place));
             let owner = known_owner.map(|(_, key)| key.name.to_string()).or_else(|| owner(&name));
-            let bar = PodBar { owner, name, node: None, segments: Vec::new(), count: 1, workload };
+            let bar = PodBar { owner, name, node: None, segments: Vec::new() };
             TrackedPod { key: key.clone(), bar, requests: pod.requests, state: None }
         });
 
@@ -123,7 +122,6 @@ impl Pods {
                 self.merged.insert((bar.node.clone(), bar.owner.clone()), bar);
                 continue;
             };
-            same.count += bar.count;
             same.segments.extend(bar.segments);
             if same.segments.len() > SEGMENTS {
                 merging::merge_intervals(&mut same.segments, SEGMENTS / 2);
@@ -162,22 +160,6 @@ impl TrackedPod {
         }
         self.state = state.map(|state| (at, state));
     }
-}
-
-/// Shows a running pod as failed from the instant at which its node loses power, whatever the API server says of it.
-pub(super) fn lose_power(pod: &mut PodBar, band: &Band) {
-    let runs = |segment: &Segment| matches!(segment.state, PodState::Ready | PodState::RunningNotReady);
-    let Some(first) = pod.segments.iter().position(|one| runs(one) && (one.start..one.end).contains(&band.start))
-    else {
-        return;
-    };
-    let hit =
-        pod.segments[first..].iter().take_while(|segment| runs(segment) && segment.start < band.end).count().max(1);
-    let before = pod.segments[first].clone();
-    let after = pod.segments[first + hit - 1].clone();
-    let down = Segment { start: band.start, end: after.end.min(band.end), state: PodState::Failed };
-    let parts = [Segment { end: band.start, ..before }, down, Segment { start: band.end, ..after }];
-    pod.segments.splice(first..first + hit, parts.into_iter().filter(|part| part.start < part.end));
 }
 
 /// The owner of a pod whose workload is not in the trace, according to its name: `web` for `web-6c9d8f7b54-x2k9q`.

@@ -16,15 +16,13 @@ use crate::layout::series::Hue;
 use crate::reading::account::{self, Pods, Subject};
 use crate::reading::history::pods as history;
 
-/// The pods of a workload.
+/// A workload that has had pods, or should have had some.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Workload {
     /// `deployment/web`; with the namespace if that is not `default`.
     pub name: String,
     /// Its number in the run, which decides its colour; `None` if it had no new pod.
     pub number: Option<usize>,
-    /// Changes, in order of time.
-    pub steps: Vec<Step>,
 }
 
 /// The colour of the workload that an autoscaler scales. `kubectl autoscale` gives both one name: `web`, or `shop/web`
@@ -40,13 +38,13 @@ pub fn hue_of_scaled(workloads: &[Workload], autoscaler: &str) -> Option<Hue> {
 
 /// The numbers of pods from an instant on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Step {
+struct Step {
     /// Since the script's start. [ns]
-    pub at: u64,
+    at: u64,
     /// `spec.replicas`
-    pub wanted: Option<u32>,
-    pub current: u32,
-    pub ready: u32,
+    wanted: Option<u32>,
+    current: u32,
+    ready: u32,
 }
 
 /// Counts the pods of all workloads from a run's records.
@@ -182,9 +180,9 @@ impl Replicas {
     pub fn finish(self) -> Vec<Workload> {
         let workloads = self.workloads;
         let each = self.counted.into_iter().enumerate().filter(|(_, counted)| counted.was_used());
-        let each = each.filter_map(|(place, counted)| {
+        let each = each.filter_map(|(place, _)| {
             let name = subject(workloads.get(place)?).to_string();
-            Some(Workload { name, number: workloads.number(place), steps: counted.steps })
+            Some(Workload { name, number: workloads.number(place) })
         });
         each.collect()
     }

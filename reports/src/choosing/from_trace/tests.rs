@@ -11,7 +11,7 @@ use protocol::setup::Setup;
 use protocol::trace::note::{Change, PodState as Known, PodStep, Scheduling};
 use protocol::trace::{Note, Record, What};
 
-use super::timeline;
+use super::{Builder, subtitle};
 use crate::layout::timeline::{Lane, LaneGroup, Mark, PodState, Timeline};
 
 const POD: &str = "web-6c9d8f7b54-x2k9q";
@@ -68,7 +68,9 @@ impl Run {
     fn timeline(&self, members: u8, end_ms: u64) -> Timeline {
         let setup = Setup::new(42, 2, members, profiles::laptop());
         let at = |ms| Instant::START + Duration::from_millis(ms);
-        timeline(&self.0, &setup, "A run", at(1_000), at(1_000 + end_ms))
+        let mut builder = Builder::new(&setup, at(1_000), at(1_000 + end_ms));
+        self.0.iter().for_each(|record| builder.take(record));
+        builder.finish()
     }
 }
 
@@ -107,9 +109,12 @@ fn the_lanes_follow_a_change_on_its_way() {
     assert_eq!(names(&timeline), all);
     assert!(timeline.lanes.is_sorted_by_key(|lane: &Lane| lane.group), "groups stand together");
     assert_eq!(timeline.lanes[0].group, LaneGroup::Client);
-    assert_eq!((timeline.title.as_str(), timeline.start, timeline.end), ("A run", 0, 10_000_000));
+    assert_eq!(timeline.end, 10_000_000);
     let version = env!("CARGO_PKG_VERSION");
-    assert_eq!(timeline.subtitle, format!("seed 42 · profile laptop · 2 nodes · wavetank {version}"));
+    assert_eq!(
+        subtitle(&Setup::new(42, 2, 1, profiles::laptop())),
+        format!("seed 42 · profile laptop · 2 nodes · wavetank {version}")
+    );
     assert_eq!(names(&run.timeline(3, 10))[2..5], ["etcd-0", "etcd-1", "etcd-2"]);
 }
 
@@ -378,12 +383,4 @@ fn a_node_under_pressure_is_tinted_and_one_without_power_pulls_no_more() {
     let drawn = drawn(&run.timeline(1, 20), "kubelet worker-1");
     let expected = ["5..15 outage MemoryPressure", "10..18 image pull nginx", "16..20 outage DiskPressure"];
     assert_eq!(drawn[..3], expected, "{drawn:?}");
-}
-
-#[test]
-fn the_timeline_can_be_drawn() {
-    let mut run = Run::default();
-    run.committed(0, RecordId(0), pod(Phase::Pending, false, false));
-    let svg = crate::layout::timeline::svg(&run.timeline(1, 20), &crate::Theme::light()).expect("a picture");
-    assert!(svg.contains("replicaset-controller"));
 }

@@ -6,7 +6,7 @@ use protocol::trace::Record;
 use super::account::traffic::Streams;
 use super::drawing::{Drawing, Window};
 use super::losses;
-use crate::layout::timeline::{Lane, LaneGroup, SpanKind, TickKind, Timeline};
+use crate::layout::timeline::{Lane, LaneGroup, SpanKind, TickKind};
 use crate::reading::account::{Account, Traffic};
 
 pub(super) struct Users {
@@ -28,11 +28,11 @@ impl Users {
     }
 }
 
-/// Makes the lanes of requests count the account's losses in the time that a timeline shows.
-pub fn count_losses(timeline: &mut Timeline, account: &Account) {
+/// Makes the lanes of requests count the account's losses in the time that is shown.
+pub(crate) fn count_losses(lanes: &mut [Lane], account: &Account, shown: (u64, u64)) {
     for traffic in &account.traffic {
-        let counted = lane(traffic, (timeline.start, timeline.end));
-        if let Some(lane) = timeline.lanes.iter_mut().find(|lane| lane.name == counted.name) {
+        let counted = lane(traffic, shown);
+        if let Some(lane) = lanes.iter_mut().find(|lane| lane.name == counted.name) {
             lane.spans = counted.spans;
         }
     }

@@ -64,14 +64,14 @@ impl Workloads {
         self.known.get(place)
     }
 
-    /// Handles a new pod; returns the number of its workload, or `None` for system pods.
-    pub fn pod_created(&mut self, pod: &Key) -> Option<usize> {
+    /// Gives the workload of a new pod its number, unless it has one.
+    pub fn pod_created(&mut self, pod: &Key) {
         if pod.namespace.starts_with(SYSTEM) {
-            return None;
+            return;
         }
         let workload = self.of_pod(pod).and_then(|place| self.get(place)).cloned();
         let next = self.numbers.len();
-        Some(*self.numbers.entry(workload.unwrap_or((Kind::Pod, pod.clone()))).or_insert(next))
+        self.numbers.entry(workload.unwrap_or((Kind::Pod, pod.clone()))).or_insert(next);
     }
 
     /// The number of a workload; `None` if it had no new pod.
@@ -106,9 +106,10 @@ mod tests {
         let key = |name: &str| Key::new("default", name);
         let idle = workloads.written(Kind::StatefulSet, &key("idle")).unwrap();
         let db = workloads.written(Kind::StatefulSet, &key("db")).unwrap();
-        assert_eq!(workloads.pod_created(&Key::new("kube-system", "etcd")), None);
-        assert_eq!([workloads.pod_created(&key("db-0")), workloads.pod_created(&key("alone"))], [Some(0), Some(1)]);
-        assert_eq!((workloads.pod_created(&key("db-1")), workloads.number(db)), (Some(0), Some(0)));
-        assert_eq!(workloads.number(idle), None);
+        let later = workloads.written(Kind::StatefulSet, &key("later")).unwrap();
+        for pod in [Key::new("kube-system", "etcd"), key("db-0"), key("alone"), key("db-1"), key("later-0")] {
+            workloads.pod_created(&pod);
+        }
+        assert_eq!([idle, db, later].map(|place| workloads.number(place)), [None, Some(0), Some(2)]);
     }
 }

@@ -2,14 +2,14 @@
 //!
 //! [`Facts`] collects what all of them need, from one pass over the records.
 //!
-//! * `preset` – a kind as a list of rows of the one figure, which chooses the time. That is how the program draws it.
-//! * `fitted` – the components and pods that fit, where users of the library call [`Known::scene`].
-//! * `panels` – replicas, queues and losses as panels of a chart of time series; `nodes` – the use of nodes.
+//! * `preset` – a kind with a time axis as a list of rows of the one figure, which chooses the time.
+//! * `weights` – which of these rows get the room.
+//! * `panels` – queues and losses as panels of a chart of time series; `nodes` – the use of nodes.
 
-mod fitted;
 mod nodes;
 mod panels;
 mod preset;
+mod weights;
 
 use kernel::Instant;
 use protocol::setup::Setup;
@@ -24,8 +24,8 @@ use crate::choosing::from_trace::replicas::{Replicas, Workload, hue_of_scaled};
 use crate::choosing::from_trace::{Builder, Reported, count_losses};
 use crate::choosing::story::{self, Story, shorten_command};
 use crate::duration::short;
-use crate::layout::series::{Chart, Panel};
-use crate::layout::timeline::{LaneGroup, PodGroups, SpanKind, Tick, TickKind, Timeline};
+use crate::layout::series::Panel;
+use crate::layout::timeline::{Lane, LaneGroup, SpanKind, Tick, TickKind, Timeline};
 use crate::painting::canvas::Scene;
 use crate::painting::size::Size;
 use crate::painting::theme::Theme;
@@ -82,10 +82,6 @@ impl Kind {
             Kind::Series => "series",
         }
     }
-
-    pub fn parse(text: &str) -> Option<Kind> {
-        Kind::ALL.into_iter().find(|kind| kind.as_str() == text)
-    }
 }
 
 /// How much a picture shows.
@@ -121,15 +117,12 @@ impl Detail {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     pub kind: Kind,
-    pub title: Option<String>,
     /// First instant; `None`: the start of the run. [ns]
     pub from: Option<u64>,
     /// Last instant; `None`: the end of the run. [ns]
     pub to: Option<u64>,
-    /// Parts of the names of components, workloads, nodes or quantities to show; empty: the picture chooses.
+    /// Parts of the names of pods, workloads, nodes or quantities to show; empty: the picture chooses.
     pub lanes: Vec<String>,
-    /// Grouping of pods; `None`: the one that shows what happened.
-    pub by: Option<PodGroups>,
     pub detail: Detail,
     pub size: Size,
 }
@@ -154,8 +147,6 @@ pub struct Known {
     pub losses: Vec<(String, Vec<LossPeriod>)>,
     /// The measured quantities; empty if they were not stored.
     pub panels: Vec<Panel>,
-    /// The steps of the kinds cascade and waterfall.
-    pub story: Option<Story>,
     /// If the account has a number of lost requests, that number is drawn instead of the number in `losses`.
     pub account: Account,
 }
@@ -172,7 +163,7 @@ impl<'a> Facts<'a> {
         }
     }
 
-    /// See [`Builder::with_faults`].
+    /// Takes the kinds and targets of faults from the run's account, and not from their labels.
     pub fn with_faults(self, known: KnownFaults) -> Self {
         Facts { timeline: self.timeline.with_faults(known), ..self }
     }
@@ -187,52 +178,30 @@ impl<'a> Facts<'a> {
         if !self.reported.is_new(record) {
             return;
         }
-        self.timeline.take_new(record);
+        self.timeline.take(record);
         self.replicas.take(record);
         self.nodes.take(record);
         self.queues.take(record);
         self.losses.take(record);
     }
 
-    pub fn finish(self, title: &str) -> Known {
+    pub fn finish(self) -> Known {
         Known {
-            timeline: self.timeline.finish(title),
+            timeline: self.timeline.finish(),
             workloads: self.replicas.finish(),
             nodes: self.nodes.finish(),
             queues: self.queues.finish(),
             losses: self.losses.finish(),
             panels: Vec::new(),
-            story: None,
             account: Account::default(),
         }
     }
 }
 
 impl Known {
-    /// Lays out a picture.
-    ///
-    /// # Errors
-    /// A sentence for the user: the run has nothing for this picture, or the time is empty.
-    pub fn scene(&self, options: &Options, theme: &Theme) -> Result<Scene, String> {
-        let theme = options.size.theme(theme.clone());
-        let scene = match options.kind {
-            Kind::Timeline | Kind::Pods => fitted::timeline(&self.model(options)?, options, &theme),
-            Kind::Cascade | Kind::Waterfall => self.chain(options, &theme),
-            _ => fitted::series(&self.chart(options)?, options, &theme),
-        };
-        scene.map(|scene| options.size.finish_scene(scene, &theme))
-    }
-
-    fn title(&self, options: &Options) -> String {
-        options.title.clone().unwrap_or_else(|| match options.kind {
-            Kind::Timeline | Kind::Cascade | Kind::Waterfall | Kind::Series => self.timeline.title.clone(),
-            kind => format!("{}: {}", self.timeline.title, kind.as_str()),
-        })
-    }
-
     /// The first and the last instant. [ns]
     fn check_period(&self, options: &Options) -> Result<(u64, u64), String> {
-        let start = options.from.unwrap_or(self.timeline.start);
+        let start = options.from.unwrap_or(0);
         let end = options.to.unwrap_or(u64::MAX).min(self.timeline.end);
         if start >= end {
             let [start, end, whole] = [start, end, self.timeline.end].map(short);
@@ -241,42 +210,23 @@ impl Known {
         Ok((start, end))
     }
 
-    /// The timeline with the wanted time and components.
-    fn model(&self, options: &Options) -> Result<Timeline, String> {
-        let (start, end) = self.check_period(options)?;
-        let mut model =
-            Timeline { title: self.title(options), subtitle: String::new(), start, end, ..self.timeline.clone() };
-        count_losses(&mut model, &self.account);
-        for span in model.lanes.iter_mut().flat_map(|lane| &mut lane.spans) {
-            if span.kind == SpanKind::Command {
+    /// The lanes of the components for a period, with or without their retries.
+    fn list_lanes(&self, detail: Detail, period: (u64, u64)) -> Vec<Lane> {
+        let mut lanes = self.timeline.lanes.clone();
+        count_losses(&mut lanes, &self.account, period);
+        for lane in &mut lanes {
+            for span in lane.spans.iter_mut().filter(|span| span.kind == SpanKind::Command) {
                 span.label = shorten_command(&span.label);
             }
+            if detail != Detail::High && lane.group != LaneGroup::Client {
+                lane.ticks.retain(|tick| !is_retry(tick));
+            }
         }
-        model.pod_groups = options.by.unwrap_or(model.pod_groups);
-        if options.detail != Detail::High {
-            model
-                .lanes
-                .iter_mut()
-                .filter(|lane| lane.group != LaneGroup::Client)
-                .for_each(|lane| lane.ticks.retain(|tick| !is_retry(tick)));
-        }
-        if options.kind == Kind::Pods {
-            model.lanes.clear();
-            let names = model.pods.iter().map(|pod| pod.name.clone()).collect();
-            let chosen = chosen(&options.lanes, names, "pods")?;
-            model.pods.retain(|pod| chosen(&pod.name));
-        } else if !options.lanes.is_empty() {
-            let chosen =
-                chosen(&options.lanes, model.lanes.iter().map(|lane| lane.name.clone()).collect(), "components")?;
-            model.lanes.retain(|lane| chosen(&lane.name));
-        }
-        Ok(model)
+        lanes
     }
 
-    fn chart(&self, options: &Options) -> Result<Chart, String> {
-        let (start, end) = self.check_period(options)?;
+    fn list_panels(&self, options: &Options, (start, end): (u64, u64)) -> Result<Vec<Panel>, String> {
         let mut panels = match options.kind {
-            Kind::Replicas => panels::replicas(&self.workloads, self.timeline.end),
             Kind::Nodes => nodes::panels(&self.nodes, options, (start, end))?,
             Kind::Queues => panels::queues(&self.queues, self.timeline.end),
             Kind::Losses => panels::losses(&self.losses, &self.account, (start, end), &self.panels),
@@ -289,20 +239,13 @@ impl Known {
         for line in panels.iter_mut().flat_map(|panel| &mut panel.lines) {
             line.points = crate::layout::series::cropped(&line.points, (start, end));
         }
-        let panels = match options.kind {
-            // The names have chosen its rows.
-            Kind::Nodes => panels,
-            _ => {
-                let titles = panels.iter().map(|panel| panel.title.clone()).collect();
-                let chosen = chosen(&options.lanes, titles, "panels")?;
-                panels.into_iter().filter(|panel| chosen(&panel.title)).collect()
-            }
-        };
-        let marks = self.timeline.marks.clone();
-        let bands = self.timeline.bands.clone();
-        let marks = marks.into_iter().filter(|mark| (start..=end).contains(&mark.at)).collect();
-        let bands = bands.into_iter().filter(|band| band.start <= end && band.end >= start).collect();
-        Ok(Chart { title: self.title(options), subtitle: String::new(), start, end, panels, marks, bands })
+        // For nodes, the names have chosen the rows of the panels.
+        if options.kind != Kind::Nodes {
+            let titles = panels.iter().map(|panel| panel.title.clone()).collect();
+            let chosen = chosen(&options.lanes, titles, "panels")?;
+            panels.retain(|panel| chosen(&panel.title));
+        }
+        Ok(panels)
     }
 
     /// The measured quantities, with the colours of workloads.
@@ -313,21 +256,23 @@ impl Known {
         }
         panels
     }
+}
 
-    fn chain(&self, options: &Options, theme: &Theme) -> Result<Scene, String> {
-        let story = self.story.as_ref().ok_or_else(|| missing(options.kind))?;
-        let title = options.title.clone().unwrap_or_else(|| story.title());
-        let room = options.size.find_height(theme, f64::INFINITY);
-        let height = if options.detail == Detail::High { f64::INFINITY } else { room };
-        let story = story.unnamed();
-        Ok(match options.kind {
-            Kind::Waterfall => {
-                story::waterfall::lay_out(&story, &title, theme, options.size.find_height(theme, Size::Slide.height()))
-            }
-            _ if options.detail == Detail::Low => cascade::draw_brief(&story, &title, theme, height),
-            _ => cascade::scene(&story, &title, theme, height),
-        })
-    }
+/// Lays out a story as the kind cascade or waterfall. Without a `title`, it has the story's.
+pub fn draw_story(story: &Story, title: Option<&str>, options: &Options, theme: &Theme) -> Scene {
+    let Options { kind, detail, size, .. } = *options;
+    let theme = &size.theme(theme.clone());
+    let title = title.map_or_else(|| story.title(), str::to_owned);
+    let height = if detail == Detail::High { f64::INFINITY } else { size.find_height(theme, f64::INFINITY) };
+    let story = story.unnamed();
+    let scene = match kind {
+        Kind::Waterfall => {
+            story::waterfall::lay_out(&story, &title, theme, size.find_height(theme, Size::Slide.height()))
+        }
+        _ if detail == Detail::Low => cascade::draw_brief(&story, &title, theme, height),
+        _ => cascade::scene(&story, &title, theme, height),
+    };
+    size.finish_scene(scene, theme)
 }
 
 /// Whether a failure is one with which a healthy controller finds that its cache is behind, and tries again.
@@ -346,7 +291,6 @@ fn missing(kind: Kind) -> String {
             "the measured quantities are missing: `wavetank run` writes series.csv, unless --format leaves it out"
                 .to_owned()
         }
-        Kind::Cascade | Kind::Waterfall => "no pod became ready, so there is no chain of causes to show".to_owned(),
         _ => "the run has nothing to show in this picture".to_owned(),
     }
 }

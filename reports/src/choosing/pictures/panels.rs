@@ -1,57 +1,14 @@
-//! Replicas, queues and losses as panels of a chart of time series.
+//! Queues and losses as panels of a chart of time series.
 
 use std::collections::BTreeMap;
 
 use crate::choosing::from_trace::losses::{self, LossPeriod};
 use crate::choosing::from_trace::queues::Queue;
-use crate::choosing::from_trace::replicas::{Step, Workload};
 use crate::layout::series::{Hue, Line, Panel, Period, Point, Unit};
 use crate::reading::account::{Account, Traffic};
 
-/// Most points of a line.
-const POINTS: usize = 1_200;
-
 fn panel(name: &str, title: String, detail: &str, lines: Vec<Line>) -> Panel {
     Panel { name: name.to_owned(), title, detail: detail.to_owned(), unit: Unit::Count, lines, ..Panel::default() }
-}
-
-/// A panel for each workload, in its colour.
-pub(super) fn replicas(workloads: &[Workload], end: u64) -> Vec<Panel> {
-    workloads.iter().map(|workload| pods(workload, end)).collect()
-}
-
-fn pods(workload: &Workload, end: u64) -> Panel {
-    let numbers = &workload.steps;
-    let hue = workload.number.map_or(Hue::Plain, Hue::workload);
-    let line = |statistic: &str, hue, light, points| Line {
-        statistic: statistic.to_owned(),
-        hue,
-        light,
-        points,
-        ..Line::default()
-    };
-
-    let mut lines = vec![line("wanted", Hue::Wanted, false, steps(numbers, end, |step| step.wanted))];
-    // The trace does not count the pods that are older than the script.
-    if numbers.first().is_some_and(|first| first.ready == 0) {
-        lines.push(line("existing", hue, true, steps(numbers, end, |step| Some(step.current))));
-    }
-    lines.push(line("ready", hue, false, steps(numbers, end, |step| Some(step.ready))));
-    panel("replicas", workload.name.clone(), "pods", lines)
-}
-
-/// Values that stay constant until the next one.
-fn steps(steps: &[Step], end: u64, value: impl Fn(&Step) -> Option<u32>) -> Vec<Point> {
-    let each = steps.len().div_ceil(POINTS).max(1);
-    let mut points: Vec<Point> = Vec::new();
-    for step in steps.chunks(each).filter_map(<[Step]>::last) {
-        if let Some(last) = points.last().copied() {
-            points.push(Point { at: step.at, ..last });
-        }
-        points.push(Point { at: step.at, value: value(step).map(u64::from) });
-    }
-    points.extend(points.last().copied().map(|last| Point { at: end, ..last }));
-    points
 }
 
 /// A panel for each queue.

@@ -2,15 +2,18 @@
 
 use indexmap::IndexMap;
 
-use super::{Detail, Kind, Known, Options, chosen, fitted, missing};
+use super::{Detail, Kind, Known, Options, chosen, missing, weights};
 use crate::choosing::drawing::figure::{Extras, Preset};
+
+/// Lanes of a picture with few details.
+const FEW: usize = 5;
 
 impl Known {
     /// The rows of a kind with a time axis, and which of them it shows. With `is_scoped`, pods that these records lack
     /// are left out.
     ///
     /// # Errors
-    /// As [`Known::scene`].
+    /// A sentence for the user: the run has nothing for this picture, or the time is empty.
     pub fn extras(&self, options: &Options, is_scoped: bool) -> Result<Extras, String> {
         let (start, end) = self.check_period(options)?;
         let shown = (start, options.to.unwrap_or(end));
@@ -30,20 +33,23 @@ impl Known {
 
         match options.kind {
             Kind::Timeline | Kind::Pods => {
-                let model = self.model(options)?;
-                for lane in &model.lanes {
-                    preset.rows.push((lane.name.clone(), fitted::interest(lane, shown) as u64));
+                if options.kind == Kind::Timeline {
+                    extras.lanes = self.list_lanes(options.detail, (start, end));
+                }
+                for lane in &extras.lanes {
+                    preset.rows.push((lane.name.clone(), weights::interest(lane, shown) as u64));
                 }
                 if options.detail == Detail::Low {
-                    preset.most_rows = fitted::FEW;
+                    preset.most_rows = FEW;
                 }
                 if is_scoped || !options.lanes.is_empty() {
-                    preset.pods = Some(model.pods.into_iter().map(|pod| pod.name).collect());
+                    let names = self.timeline.pods.iter().map(|pod| pod.name.clone());
+                    let is_chosen = chosen(&options.lanes, names.clone().collect(), "pods")?;
+                    preset.pods = Some(names.filter(|name| is_chosen(name)).collect());
                 }
                 preset.has_pods = true;
                 // Only the lanes of single requests can be limited to an object, and show every retry.
                 preset.has_default_rows = options.kind == Kind::Timeline && !is_scoped && !preset.is_unbounded;
-                extras.lanes = model.lanes;
             }
             Kind::Replicas => {
                 preset.rows = self.list_workloads(shown);
@@ -55,9 +61,9 @@ impl Known {
                 preset.rows.retain(|(name, _)| is_chosen(name));
             }
             _ => {
-                extras.panels = self.chart(options)?.panels;
+                extras.panels = self.list_panels(options, (start, end))?;
                 for panel in &extras.panels {
-                    preset.rows.push((panel.title.clone(), fitted::change(panel).saturating_add(1)));
+                    preset.rows.push((panel.title.clone(), weights::change(panel).saturating_add(1)));
                 }
             }
         }

@@ -55,7 +55,7 @@ pub struct History {
     texts: Texts,
     pub(super) tables: Vec<Table>,
     pub(super) objects: IndexMap<(TableId, TextId, TextId), Versions>,
-    pub(super) steps: Vec<Step>,
+    pub steps: Vec<Step>,
     pub(super) tracks: Vec<Track>,
     /// Number of versions and values.
     count: usize,
@@ -155,7 +155,7 @@ impl History {
         self.texts.number(text)
     }
 
-    pub(super) fn words(&self, text: TextId) -> &str {
+    pub fn words(&self, text: TextId) -> &str {
         self.texts.get(text)
     }
 
@@ -295,18 +295,6 @@ impl History {
         }
         rows.sort();
         rows.into_iter().map(|(namespace, _, cells)| (namespace, cells)).collect()
-    }
-
-    /// The last step with these words, after its causes: each as `COMPONENT: WORDS`.
-    pub fn chain_of_last(&self, words: &str) -> Vec<String> {
-        let mut step = self.steps.iter().rev().find(|step| self.words(step.text) == words);
-        let mut chain = Vec::new();
-        while let Some(here) = step {
-            chain.push(format!("{}: {}", self.words(here.by), self.words(here.text)));
-            step = here.cause.and_then(|cause| self.steps.get(cause.number()));
-        }
-        chain.reverse();
-        chain
     }
 
     /// Keeps the versions that exist at the multiples of an interval, if there are too many.

@@ -56,7 +56,7 @@ pub use selection::{Selection, explain_last};
 pub(crate) use spots::{Spot, list_spots};
 pub use states::State;
 pub use text::text;
-pub use waterfall::{png, scene, svg, titled_scene};
+pub use waterfall::scene;
 
 use etcd::EtcdNote;
 use objects::Kind;
@@ -69,7 +69,6 @@ use self::components::Component;
 use self::incidents::Incident;
 use self::steps::{Span, WAIT};
 use crate::choosing::drawing::{Trouble, TroubleState};
-pub use crate::choosing::outcomes::headlines;
 use crate::layout::timeline::SpanKind;
 use crate::reading::history::wanted::{WantedState, has_rollouts};
 
@@ -221,11 +220,6 @@ impl Story {
     ///
     /// # Errors
     /// A sentence for the user: unknown object or state, with what there is.
-    pub fn of(log: &Log<'_>, question: &Question<'_>) -> Result<Story, String> {
-        Story::find(log, question).map_err(|problem| problem.to_string())
-    }
-
-    /// The same with the hint as a value.
     pub fn find(log: &Log<'_>, question: &Question<'_>) -> Result<Story, NoStory> {
         if let Some(story) = Story::find_beyond_objects(log, question)? {
             return Ok(story);

@@ -30,11 +30,6 @@ impl Scope {
     ///
     /// # Errors
     /// A sentence with the nearest names, or the namespaces among which to choose.
-    pub fn of(log: &Log<'_>, name: &str, namespace: Option<&str>) -> Result<Scope, String> {
-        Scope::find(log, name, namespace).map_err(|problem| problem.to_string())
-    }
-
-    /// The same with the hint as a value.
     pub fn find(log: &Log<'_>, name: &str, namespace: Option<&str>) -> Result<Scope, NoStory> {
         let object = states::find(log, name, namespace)?;
         let owners = Owners::new(log);

@@ -8,7 +8,7 @@ const TRACE: &str = include_str!("one-pod.jsonl");
 
 /// Answers a question about the trace.
 fn ask(question: Question<'_>) -> Result<Story, String> {
-    read(|log| Story::of(log, &question))
+    read(|log| Story::find(log, &question).map_err(|problem| problem.to_string()))
 }
 
 /// Asks the trace's records.
@@ -67,7 +67,7 @@ fn the_single_records_of_a_rollout_take_as_long_as_its_steps() {
 fn a_cascade_shows_the_story_that_why_tells() {
     let why = ask(Question { state: Some("Ready"), ..about("pod/web-7b46c4b544-qbbpw") }).unwrap();
     let whole = read(|log| Story::of_first_pod(log, None, 0)).unwrap();
-    let of = |log: &Log<'_>| Story::of_first_pod(log, Some(&Scope::of(log, "deploy/web", None).unwrap()), 0);
+    let of = |log: &Log<'_>| Story::of_first_pod(log, Some(&Scope::find(log, "deploy/web", None).unwrap()), 0);
     assert_eq!((whole.steps, read(of).unwrap().steps), (why.steps.clone(), why.steps));
 }
 
@@ -81,7 +81,9 @@ fn a_picture_does_not_repeat_the_name_of_its_title() {
 
 #[test]
 fn a_name_stands_for_one_object_alone() {
-    let of = |name: &str, namespace| read(|log| Scope::of(log, name, namespace).map(|scope| scope.name));
+    let of = |name: &str, namespace| {
+        read(|log| Scope::find(log, name, namespace).map(|scope| scope.name).map_err(|why| why.to_string()))
+    };
     assert_eq!(of("deploy/web", None).unwrap(), "Deployment web");
     assert!(of("pod/web", None).unwrap_err().ends_with("help: did you mean pod/web-7b46c4b544-qbbpw?"));
     assert!(of("deploy/web", Some("shop")).unwrap_err().contains("in namespace default"));
@@ -110,7 +112,8 @@ fn the_same_story_has_the_same_bytes_in_every_format() {
     let [one, two] = [ask(about("deployment/web")).unwrap(), ask(about("deployment/web")).unwrap()];
     let theme = crate::Theme::light();
     assert_eq!(mermaid(&one), mermaid(&two));
-    assert_eq!(svg(&one, &theme).unwrap(), svg(&two, &theme).unwrap());
+    let svg = |story| crate::canvas::svg(&scene(story, &theme)).unwrap();
+    assert_eq!(svg(&one), svg(&two));
     assert!(mermaid(&one).starts_with("sequenceDiagram\n"));
 }
 

@@ -6,34 +6,18 @@
 use super::text::heading;
 use super::{Step, Story};
 use crate::duration::short;
-use crate::error::ReportError;
 use crate::layout::chart::draw;
 use crate::layout::chart::model::{Bar, Chart, Group, Lane, Row};
-use crate::painting::canvas::{self, Scene};
+use crate::painting::canvas::Scene;
 use crate::painting::font;
 use crate::painting::meanings::Tone;
 use crate::painting::short_names::shorten_pods;
 use crate::painting::size::Size;
 use crate::painting::theme::Theme;
 
-/// The waterfall as SVG.
-pub fn svg(story: &Story, theme: &Theme) -> Result<String, ReportError> {
-    canvas::svg(&scene(story, theme))
-}
-
-/// The waterfall as PNG, with `scale` pixels for each pixel of the theme's width.
-pub fn png(story: &Story, theme: &Theme, scale: f64) -> Result<Vec<u8>, ReportError> {
-    canvas::png(&scene(story, theme), scale)
-}
-
 /// The laid-out waterfall.
 pub fn scene(story: &Story, theme: &Theme) -> Scene {
-    titled_scene(story, &heading(story), theme)
-}
-
-/// The same with another title.
-pub fn titled_scene(story: &Story, title: &str, theme: &Theme) -> Scene {
-    lay_out(story, title, theme, Size::Slide.height())
+    lay_out(story, &heading(story), theme, Size::Slide.height())
 }
 
 /// At most `height` pixels high if its steps fit.

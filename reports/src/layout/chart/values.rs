@@ -1,9 +1,7 @@
 //! The values that the public models of timelines and series share with the chart that draws them.
 
-use serde::{Deserialize, Serialize};
-
 /// An instant that the script's author has marked.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mark {
     /// [ns]
     pub at: u64,
@@ -11,7 +9,7 @@ pub struct Mark {
 }
 
 /// A period with a fault.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Band {
     /// Name of the fault.
     pub label: String,
@@ -21,8 +19,7 @@ pub struct Band {
     pub end: u64,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Unit {
     /// A number of things.
     #[default]
@@ -38,7 +35,7 @@ pub enum Unit {
     Thousandths,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Point {
     /// [ns]
     pub at: u64,

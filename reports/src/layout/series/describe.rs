@@ -1,10 +1,9 @@
 //! The alternative text of a chart of time series.
 
 use super::amounts::Amounts;
-use super::model::{Chart, HeatRow, Line, Panel};
+use super::model::{Band, Chart, HeatRow, Line, Panel};
 use crate::duration::short;
 use crate::layout::chart::phrases::list;
-use crate::layout::timeline::fault;
 use crate::painting::font::one_line;
 
 /// Describes marks, faults, and the range of each line.
@@ -16,6 +15,14 @@ pub(super) fn describe(chart: &Chart) -> String {
         text += &list(&one_line(&panel.title), parts(panel));
     }
     text
+}
+
+/// `etcd-0 down from 3s to 5s`, or `at 3s` for a fault that was over at once.
+fn fault(band: &Band) -> String {
+    let name = one_line(&band.label);
+    let start = short(band.start);
+    let end = short(band.end);
+    if start == end { format!("{name} at {start}") } else { format!("{name} from {start} to {end}") }
 }
 
 fn parts(panel: &Panel) -> impl Iterator<Item = String> {

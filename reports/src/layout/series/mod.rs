@@ -12,7 +12,7 @@ pub(crate) mod rows;
 
 pub use csv::{csv, expectation_rows};
 pub use model::{Band, Chart, HeatCell, HeatRow, Hue, Limit, Line, Mark, Panel, Period, Point, Range, Unit};
-pub use read::{read_csv, read_expectations};
+pub use read::read_csv;
 
 use crate::error::ReportError;
 pub(crate) use crate::layout::chart::amounts;

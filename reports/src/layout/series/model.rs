@@ -3,13 +3,10 @@
 //! Instants are simulated nanoseconds since the start of the chart. Values are whole numbers in the smallest unit of
 //! their panel, so that a chart is the same on every machine.
 
-use serde::{Deserialize, Serialize};
-
 pub use crate::layout::chart::values::{Band, Mark, Point, Unit};
 pub use crate::painting::meanings::Hue;
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Chart {
     pub title: String,
     /// Seed, profile and version, to reproduce the chart.
@@ -27,8 +24,7 @@ pub struct Chart {
 }
 
 /// One quantity.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Panel {
     /// Name in tables: `etcd_wal_fsync`.
     pub name: String,
@@ -43,20 +39,17 @@ pub struct Panel {
     /// Limits such as quotas.
     pub limits: Vec<Limit>,
     /// A value that the vertical axis includes in any case.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub reach: Option<u64>,
     /// Periods to show instead of lines.
     pub periods: Option<Vec<Period>>,
     /// Rows of shaded amounts to show instead of lines.
     pub heat: Vec<HeatRow>,
     /// The `statistic` of a line of steps that is drawn as an area, below what it lacks of the wanted line.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub filled: Option<String>,
 }
 
 /// The space between a low and a high line.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Range {
     pub hue: Hue,
     /// In order of time: the instant [ns], the low and the high value.
@@ -64,8 +57,7 @@ pub struct Range {
 }
 
 /// The amounts of one thing over time, as shades.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HeatRow {
     pub name: String,
     /// In order of time. Their unit is that of the panel.
@@ -75,7 +67,7 @@ pub struct HeatRow {
 }
 
 /// A period with a constant amount.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HeatCell {
     /// [ns]
     pub start: u64,
@@ -84,8 +76,7 @@ pub struct HeatCell {
     pub value: u64,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Line {
     /// `etcd-0`, `reads`; empty if there is only one.
     pub subject: String,
@@ -99,14 +90,14 @@ pub struct Line {
 }
 
 /// A horizontal line at a limit.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limit {
     pub label: String,
     pub value: u64,
 }
 
 /// A period with a constant state, such as one leader.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Period {
     /// [ns]
     pub start: u64,

@@ -22,7 +22,7 @@ pub use self::style::{NotAColor, Palette, Style};
 pub(crate) use self::words::Translator;
 pub use self::words::{Words, WordsError};
 use crate::painting::font::Fonts;
-use crate::painting::meanings::{Hue, PodState, SpanKind, TickKind, Tone};
+use crate::painting::meanings::{Hue, PodState, SpanKind, Tone};
 use crate::painting::short_names;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,16 +70,6 @@ impl Color {
     }
 }
 
-/// The scale of the time axis.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum TimeAxis {
-    /// Idle periods are cut out where that makes bursts readable, with visible break marks.
-    #[default]
-    Broken,
-    /// One scale from start to end.
-    Linear,
-}
-
 #[derive(Clone, Debug, PartialEq)]
 pub struct Theme {
     /// Width of the picture; the height depends on the content. [px]
@@ -88,12 +78,7 @@ pub struct Theme {
     pub font_size: f64,
     /// No text is smaller than this. [px]
     pub smallest: f64,
-    /// With more pods than this, a timeline shows their number by state instead of a bar each.
-    pub single_pods: usize,
-    /// Whether a timeline has no headings above its lanes, for places of limited height.
-    pub compact: bool,
     pub fonts: Fonts,
-    pub time_axis: TimeAxis,
     pub background: Color,
     /// Text and marks.
     pub ink: Color,
@@ -161,10 +146,7 @@ impl Theme {
             width: 1600,
             font_size: 15.0,
             smallest: 0.0,
-            single_pods: 80,
-            compact: false,
             fonts: Fonts::default(),
-            time_axis: TimeAxis::Broken,
             background: Color::hex(0xFFFFFF),
             ink: Color::hex(0x1B222B),
             muted: Color::hex(0x5A6572),
@@ -209,16 +191,6 @@ impl Theme {
         Theme { smallest, ..self }
     }
 
-    /// Makes timelines compact.
-    pub fn compact(self) -> Theme {
-        Theme { compact: true, ..self }
-    }
-
-    /// Sets the number of pods up to which each has a bar.
-    pub fn with_single_pods(self, single_pods: usize) -> Theme {
-        Theme { single_pods, ..self }
-    }
-
     /// The size of a text, relative to the font size. [px]
     pub fn text(&self, part: f64) -> f64 {
         (self.font_size * part).max(self.smallest)
@@ -233,10 +205,6 @@ impl Theme {
         let mut theme = self.clone();
         theme.fonts.add_names(names.into_iter().flat_map(short_names::list_spellings));
         theme
-    }
-
-    pub fn with_time_axis(self, time_axis: TimeAxis) -> Theme {
-        Theme { time_axis, ..self }
     }
 
     pub fn span(&self, kind: SpanKind) -> Color {
@@ -254,18 +222,6 @@ impl Theme {
             SpanKind::Outage => VERMILION,
         };
         self.color(Tone::Work(kind).name(), usual)
-    }
-
-    pub fn tick(&self, kind: TickKind) -> Color {
-        match kind {
-            TickKind::Read => self.neutral(0x7C8894, 0x94A1AE),
-            TickKind::Write => self.span(SpanKind::Write),
-            TickKind::Watch => self.span(SpanKind::Request),
-            TickKind::Event => self.ink,
-            TickKind::Bound => self.span(SpanKind::Decision),
-            TickKind::Conflict | TickKind::Error => self.fault(),
-            TickKind::Other => self.ink,
-        }
     }
 
     pub fn pod(&self, state: PodState) -> Color {

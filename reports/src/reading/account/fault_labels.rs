@@ -64,11 +64,6 @@ pub(super) fn read(label: &str, setup: &Setup) -> Fault {
     fault
 }
 
-/// For a timeline, which users can store and build themselves, and whose bands have only a label.
-pub(crate) fn is_label_of_power_loss(label: &str) -> bool {
-    kind(label) == Some(FaultKind::NoPower)
-}
-
 pub(crate) fn zone_of(node: &NodeSpec) -> Option<&str> {
     let label = |name: &str| node.labels.iter().find(|(key, _)| &**key == name).map(|(_, zone)| &**zone);
     label(ZONE).or_else(|| label(ZONE_BETA))

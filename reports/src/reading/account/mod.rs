@@ -29,7 +29,7 @@ use diagnosis::evidence::Evidence;
 use serde::{Deserialize, Serialize};
 
 pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, FaultKind, Node, NodeState, Target};
-pub(crate) use self::fault_labels::{is_label_of_power_loss, zone_of};
+pub(crate) use self::fault_labels::zone_of;
 pub use self::known_faults::KnownFaults;
 pub use self::lost_requests::{BrokenLink, Gap, StartSource};
 pub use self::messages::QuotaExcess;

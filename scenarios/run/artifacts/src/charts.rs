@@ -10,13 +10,12 @@ use page::RulePicture;
 use script::{Run, Script};
 use simulation::project::ProjectFile;
 use simulation::session::Session;
-use trace_file::packed::Wanted;
 use wavetank_reports::canvas::{self, Scene};
 use wavetank_reports::drawing::figure::PictureRule;
 use wavetank_reports::drawing::{ChartData, Look};
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::pictures::Detail;
-use wavetank_reports::{Fonts, ReportError, Size, Theme, Timeline, from_trace, series};
+use wavetank_reports::{Fonts, ReportError, Size, Theme, from_trace, series};
 
 use crate::files;
 use crate::format::Format;
@@ -33,55 +32,7 @@ pub fn theme(folder: &Path, fonts: &[PathBuf]) -> Result<Theme, Diagnostic> {
     project.theme(Drawings::with_fonts(fonts)?.theme.fonts).map_err(|error| error.diagnostic())
 }
 
-/// Draws the charts of a run. `None` means that there is nothing to draw.
-pub trait Charts {
-    /// The timeline as SVG: the overview, or the chart with all details. `title` is the script's name.
-    fn svg(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String>;
-    fn png(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String>;
-    /// The time series as SVG, PNG or CSV.
-    fn series(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String>;
-    /// The resilience chart as SVG or PNG.
-    fn resilience(&self, _run: &Run, _title: &str, _format: Format) -> Result<Option<Vec<u8>>, String> {
-        Ok(None)
-    }
-    /// The two runs that the script function `differences` compared, as SVG or PNG.
-    fn futures(&self, _run: &Run, _format: Format) -> Result<Option<Vec<u8>>, String> {
-        Ok(None)
-    }
-    /// What happened in the run, in a few sentences.
-    fn summarize(&self, _run: &Run) -> Vec<String> {
-        Vec::new()
-    }
-
-    /// The diagram that a course rule sets for the whole lesson, or else the last diagram of the run, as SVG or PNG.
-    fn draw_diagram(&self, _run: &Run, _format: Format) -> Result<Option<Vec<u8>>, ChartError> {
-        Ok(None)
-    }
-
-    /// The theme of the charts in the run viewer.
-    fn page_theme(&self) -> Theme {
-        Theme::light()
-    }
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-pub struct NoCharts;
-
-impl Charts for NoCharts {
-    fn svg(&self, _run: &Run, _title: &str) -> Result<Option<Vec<u8>>, String> {
-        Ok(None)
-    }
-
-    fn png(&self, _run: &Run, _title: &str) -> Result<Option<Vec<u8>>, String> {
-        Ok(None)
-    }
-
-    fn series(&self, _run: &Run, _title: &str, _format: Format) -> Result<Option<Vec<u8>>, String> {
-        Ok(None)
-    }
-}
-
-/// Draws charts with a theme and a set of fonts.
+/// Draws the charts of a run with a theme and a set of fonts. `None` means that there is nothing to draw.
 #[derive(Clone, Debug, Default)]
 pub struct Drawings {
     pub theme: Theme,
@@ -193,28 +144,103 @@ impl Drawings {
         look
     }
 
-    /// The timeline of a run with all details; `None` if there is no trace, or no time has passed.
-    ///
-    /// # Errors
-    /// If the trace could not be stored; a sentence for the user.
-    pub fn timeline(run: &Run, title: &str) -> Result<Option<Timeline>, String> {
-        let Some(session) = &run.session else { return Ok(None) };
-        let zero = session.zero();
-        let end = session.world().now();
-        if session.world().trace().records().is_empty() || end <= zero {
-            return Ok(None);
-        }
-        let mut builder =
-            from_trace::Builder::new(session.world().setup(), zero, end).with_faults(session.known_faults());
-        let read = session.each_record(Wanted::All, |record| builder.take(record));
-        if let Some(gap) = session.trace_gap() {
-            return Err(gap);
-        }
-        read.map_err(|error| error.to_string())?;
+    /// What happened in the run, in a few sentences.
+    pub fn summarize(&self, run: &Run) -> Vec<String> {
+        // A run whose trace is lost, or that has crashed, still gets the rest of its summary.
+        let Ok(Some(mut sentences)) = panics::contain(|| Some(self.read_chart_data(run).ok()??.summarize())) else {
+            return Vec::new();
+        };
 
-        let mut timeline = builder.finish(title);
-        from_trace::count_losses(&mut timeline, &session.account());
-        Ok(Some(timeline))
+        // Without this sentence, a reader could take "no request lost" for the result of an experiment in a fork.
+        if !sentences.is_empty() && run.outline.parts.iter().any(|part| part.is_in_copy) {
+            sentences.push("What happened in forks of the cluster is not included.".to_owned());
+        }
+        sentences
+    }
+
+    /// The diagram that a course rule sets for the whole lesson, or else the last diagram of the run, as SVG or PNG.
+    pub fn draw_diagram(&self, run: &Run, format: Format) -> Result<Option<Vec<u8>>, ChartError> {
+        let draw = |scene: &Scene| {
+            let drawn = if format == Format::Png { self.bitmap(scene) } else { canvas::svg(scene).map(Vec::from) };
+            drawn.map_err(|error| ChartError::Run(error.to_string()))
+        };
+        let Some(rule @ PictureRule::Diagram(_)) = find_picture_rule(run) else {
+            return run.outline.last_diagram.as_ref().map(|name| draw(&run.outline.scenes[name])).transpose();
+        };
+        let Some(session) = run.session.as_ref().filter(|it| it.now() > 0 && it.trace_gap().is_none()) else {
+            return Ok(None);
+        };
+
+        let Some(chart_data) = self.read_chart_data(run).map_err(|error| ChartError::Run(error.to_string()))? else {
+            return Ok(None);
+        };
+        let pictures = DefaultPictures::with_chart_data(session, chart_data);
+        let Some(scenes) = pictures.draw_diagram(None, "", rule, &[(Size::Slide, self.theme.clone())]) else {
+            return Ok(None);
+        };
+        draw(&scenes[0]).map(Some)
+    }
+
+    /// The timeline as SVG: the overview, or the chart with all details. `title` is the script's name.
+    pub fn svg(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
+        let Some(scene) = self.overview(run, title).map_err(|error| error.to_string())? else { return Ok(None) };
+        canvas::svg(&scene).map(|svg| Some(svg.into_bytes())).map_err(|error| error.to_string())
+    }
+
+    pub fn png(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
+        let Some(scene) = self.overview(run, title).map_err(|error| error.to_string())? else { return Ok(None) };
+        self.bitmap(&scene).map(Some).map_err(|error| error.to_string())
+    }
+
+    /// The time series as SVG, PNG or CSV.
+    pub fn series(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
+        let Some(chart) = run.session.as_ref().and_then(|session| figures::series::chart(session, title)) else {
+            return Ok(None);
+        };
+        let drawn = match format {
+            Format::Svg => series::svg(&chart, &self.theme).map(String::into_bytes),
+            Format::Png => series::scene(&chart, &self.theme).and_then(|scene| self.bitmap(&scene)),
+            Format::Csv => {
+                let expectations = run.session.iter().flat_map(|session| session.expectations()).collect::<Vec<_>>();
+                Ok([series::csv(&chart), series::expectation_rows(&expectations)].concat().into_bytes())
+            }
+            Format::Trace | Format::Transcript | Format::Html => return Ok(None),
+        };
+        drawn.map(Some).map_err(|error| error.to_string())
+    }
+
+    /// The resilience chart as SVG or PNG.
+    pub fn resilience(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
+        let Some(mut chart) = run.session.as_ref().and_then(|session| verdict::resilience::chart(session, title))
+        else {
+            return Ok(None);
+        };
+        if let Ok(Some(chart_data)) = self.read_chart_data(run) {
+            chart.title = chart_data.find_title();
+        }
+        let theme = Size::Slide.theme(self.theme.clone());
+        let drawn = match format {
+            Format::Svg => series::svg(&chart, &theme).map(String::into_bytes),
+            Format::Png => series::scene(&chart, &theme).and_then(|scene| self.bitmap(&scene)),
+            Format::Csv | Format::Trace | Format::Transcript | Format::Html => return Ok(None),
+        };
+        drawn.map(Some).map_err(|error| error.to_string())
+    }
+
+    /// The two runs that the script function `differences` compared, as SVG or PNG.
+    pub fn futures(&self, run: &Run, format: Format) -> Result<Option<Vec<u8>>, String> {
+        if let (Some(session), Some(copy)) = (run.session.as_ref().filter(|it| it.now() > 0), &run.compared) {
+            let scene = draw_both_futures(copy, session, &self.theme).map_err(|error| error.to_string())?;
+            let drawn = if format == Format::Png { self.bitmap(&scene) } else { canvas::svg(&scene).map(Vec::from) };
+            return drawn.map(Some).map_err(|error| error.to_string());
+        }
+
+        let Some(chart) = &run.futures else { return Ok(None) };
+        let drawn = match format {
+            Format::Png => series::scene(chart, &self.theme).and_then(|scene| self.bitmap(&scene)),
+            _ => series::svg(chart, &self.theme).map(String::into_bytes),
+        };
+        drawn.map(Some).map_err(|error| error.to_string())
     }
 }
 
@@ -260,105 +286,6 @@ fn find_picture_rule(run: &Run) -> Option<PictureRule> {
     }
 }
 
-impl Charts for Drawings {
-    fn summarize(&self, run: &Run) -> Vec<String> {
-        // A run whose trace is lost, or that has crashed, still gets the rest of its summary.
-        let Ok(Some(mut sentences)) = panics::contain(|| Some(self.read_chart_data(run).ok()??.summarize())) else {
-            return Vec::new();
-        };
-
-        // Without this sentence, a reader could take "no request lost" for the result of an experiment in a fork.
-        if !sentences.is_empty() && run.outline.parts.iter().any(|part| part.is_in_copy) {
-            sentences.push("What happened in forks of the cluster is not included.".to_owned());
-        }
-        sentences
-    }
-
-    fn draw_diagram(&self, run: &Run, format: Format) -> Result<Option<Vec<u8>>, ChartError> {
-        let draw = |scene: &Scene| {
-            let drawn = if format == Format::Png { self.bitmap(scene) } else { canvas::svg(scene).map(Vec::from) };
-            drawn.map_err(|error| ChartError::Run(error.to_string()))
-        };
-        let Some(rule @ PictureRule::Diagram(_)) = find_picture_rule(run) else {
-            return run.outline.last_diagram.as_ref().map(|name| draw(&run.outline.scenes[name])).transpose();
-        };
-        let Some(session) = run.session.as_ref().filter(|it| it.now() > 0 && it.trace_gap().is_none()) else {
-            return Ok(None);
-        };
-
-        let Some(chart_data) = self.read_chart_data(run).map_err(|error| ChartError::Run(error.to_string()))? else {
-            return Ok(None);
-        };
-        let pictures = DefaultPictures::with_chart_data(session, chart_data);
-        let Some(scenes) = pictures.draw_diagram(None, "", rule, &[(Size::Slide, self.theme.clone())]) else {
-            return Ok(None);
-        };
-        draw(&scenes[0]).map(Some)
-    }
-
-    fn page_theme(&self) -> Theme {
-        self.theme.clone()
-    }
-
-    fn svg(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
-        let Some(scene) = self.overview(run, title).map_err(|error| error.to_string())? else { return Ok(None) };
-        canvas::svg(&scene).map(|svg| Some(svg.into_bytes())).map_err(|error| error.to_string())
-    }
-
-    fn png(&self, run: &Run, title: &str) -> Result<Option<Vec<u8>>, String> {
-        let Some(scene) = self.overview(run, title).map_err(|error| error.to_string())? else { return Ok(None) };
-        self.bitmap(&scene).map(Some).map_err(|error| error.to_string())
-    }
-
-    fn series(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
-        let Some(chart) = run.session.as_ref().and_then(|session| figures::series::chart(session, title)) else {
-            return Ok(None);
-        };
-        let drawn = match format {
-            Format::Svg => series::svg(&chart, &self.theme).map(String::into_bytes),
-            Format::Png => series::scene(&chart, &self.theme).and_then(|scene| self.bitmap(&scene)),
-            Format::Csv => {
-                let expectations = run.session.iter().flat_map(|session| session.expectations()).collect::<Vec<_>>();
-                Ok([series::csv(&chart), series::expectation_rows(&expectations)].concat().into_bytes())
-            }
-            Format::Trace | Format::Transcript | Format::Html => return Ok(None),
-        };
-        drawn.map(Some).map_err(|error| error.to_string())
-    }
-
-    fn resilience(&self, run: &Run, title: &str, format: Format) -> Result<Option<Vec<u8>>, String> {
-        let Some(mut chart) = run.session.as_ref().and_then(|session| verdict::resilience::chart(session, title))
-        else {
-            return Ok(None);
-        };
-        if let Ok(Some(chart_data)) = self.read_chart_data(run) {
-            chart.title = chart_data.find_title();
-        }
-        let theme = Size::Slide.theme(self.theme.clone());
-        let drawn = match format {
-            Format::Svg => series::svg(&chart, &theme).map(String::into_bytes),
-            Format::Png => series::scene(&chart, &theme).and_then(|scene| self.bitmap(&scene)),
-            Format::Csv | Format::Trace | Format::Transcript | Format::Html => return Ok(None),
-        };
-        drawn.map(Some).map_err(|error| error.to_string())
-    }
-
-    fn futures(&self, run: &Run, format: Format) -> Result<Option<Vec<u8>>, String> {
-        if let (Some(session), Some(copy)) = (run.session.as_ref().filter(|it| it.now() > 0), &run.compared) {
-            let scene = draw_both_futures(copy, session, &self.theme).map_err(|error| error.to_string())?;
-            let drawn = if format == Format::Png { self.bitmap(&scene) } else { canvas::svg(&scene).map(Vec::from) };
-            return drawn.map(Some).map_err(|error| error.to_string());
-        }
-
-        let Some(chart) = &run.futures else { return Ok(None) };
-        let drawn = match format {
-            Format::Png => series::scene(chart, &self.theme).and_then(|scene| self.bitmap(&scene)),
-            _ => series::svg(chart, &self.theme).map(String::into_bytes),
-        };
-        drawn.map(Some).map_err(|error| error.to_string())
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use script::{Options, Script, Unwatched};
@@ -397,7 +324,7 @@ mod tests {
         let none = [false; 7];
         let calm = [true, true, true, true, false, false, true];
         let nothing_happened = [false, false, true, true, false, false, true];
-        let last = "kubectl(\"create deployment web --image=nginx --replicas=3\"); run_for(\"20s\"); crash(\"worker-1\"); crash(\"etcd-0\"); run_for(\"1ms\");";
+        let last = "kubectl(\"create deployment web --image=nginx --replicas=3\"); run_for(\"20s\"); crash(\"kubelet/worker-1\"); crash(\"etcd-0\"); run_for(\"1ms\");";
         for (text, files) in [
             ("", none),
             ("run_for(\"1us\");", nothing_happened),

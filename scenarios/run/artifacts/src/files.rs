@@ -11,11 +11,6 @@ pub fn read(path: &Path) -> Result<String, String> {
     UserFiles::real().read(path)
 }
 
-/// Reads a text file of at most `limit` bytes.
-pub fn read_up_to(path: &Path, limit: u64) -> Result<String, String> {
-    UserFiles::real().read_up_to(path, limit)
-}
-
 /// Reads a file of at most `limit` bytes as it is.
 pub fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, String> {
     UserFiles::real().bytes(path, limit)
@@ -24,11 +19,6 @@ pub fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, String> {
 /// Reads a text file within `folder`.
 pub fn read_in(folder: &Path, path: &str) -> Result<String, String> {
     decode(bytes_in(folder, path)?)
-}
-
-/// Reads a manifest within `folder`.
-pub fn read_manifest_in(folder: &Path, path: &str) -> Result<String, String> {
-    UserFiles::real().folder(folder).read_manifest(path)
 }
 
 /// Reads a file within `folder` as it is.

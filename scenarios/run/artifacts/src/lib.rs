@@ -33,9 +33,9 @@ use std::collections::BTreeMap;
 
 pub use manifest::Source;
 use script::{Run, SAVED};
-pub use writer::{Output, Overwrites, Place, Written, check_folder, keep_inputs, relative};
+pub use writer::{Output, Overwrites, Place, Written, check_folder, relative};
 
-pub use self::charts::{Charts, NoCharts};
+use self::charts::Drawings;
 use self::format::{
     ACCOUNT, DIAGRAM_PNG, DIAGRAM_SVG, FUTURES_PNG, FUTURES_SVG, LESSON, OBJECTS, PAGE, RESILIENCE_JSON,
     RESILIENCE_PNG, RESILIENCE_SVG, RESILIENCE_TXT, TIMELINE_PNG, TIMELINE_SVG,
@@ -69,13 +69,7 @@ pub const RUN: Source = Source {
 
 /// Writes a run's files into their folder, which is created if necessary. If one file fails, the others are still
 /// written. The error, a sentence, means that none were.
-pub fn write(
-    place: &Place,
-    formats: &[Format],
-    run: &Run,
-    title: &str,
-    charts: &dyn Charts,
-) -> Result<Written, String> {
+pub fn write(place: &Place, formats: &[Format], run: &Run, title: &str, charts: &Drawings) -> Result<Written, String> {
     let mut output = Output::open(place, RUN)?;
     output.list_inputs();
     for format in Format::ALL.into_iter().filter(|format| formats.contains(format)) {
@@ -126,7 +120,7 @@ pub fn write(
 }
 
 /// The content of a file; `None` if the run has none for it.
-fn content(format: Format, name: &str, run: &Run, title: &str, charts: &dyn Charts) -> Result<Option<Vec<u8>>, String> {
+fn content(format: Format, name: &str, run: &Run, title: &str, charts: &Drawings) -> Result<Option<Vec<u8>>, String> {
     let resilience = || run.session.as_ref().and_then(verdict::resilience::report);
     match name {
         ACCOUNT => run.session.as_ref().map(account_file::bytes).transpose().map_err(|error| error.to_string()),
@@ -142,7 +136,7 @@ fn content(format: Format, name: &str, run: &Run, title: &str, charts: &dyn Char
         format::FIGURES => own_figures::write(run).map_err(|error| error.to_string()),
         TIMELINE_SVG => charts.svg(run, title),
         TIMELINE_PNG => charts.png(run, title),
-        PAGE => Ok(crate::run_page::themed(run, title, &charts.page_theme())?.map(String::into_bytes)),
+        PAGE => Ok(crate::run_page::html(run, title, &charts.theme)?.map(String::into_bytes)),
         _ if format == Format::Transcript => Ok(Some(run.transcript.text().as_bytes().to_vec())),
         _ => charts.series(run, title, format),
     }
@@ -181,7 +175,7 @@ mod tests {
         let script = Script { name: "x.rhai".into(), folder: ".".into(), text: text.into() };
         let run = script::run(&script, &Options::default(), Box::new(Unwatched));
         let folder = std::env::temp_dir().join(format!("wavetank-saved-{}", std::process::id()));
-        let written = write(&Place::folder(folder.clone()), &[], &run, "x", &NoCharts).unwrap();
+        let written = write(&Place::folder(folder.clone()), &[], &run, "x", &Drawings::default()).unwrap();
         assert_eq!((written.files, written.problems.len()), (vec![folder.join("files/a")], 0));
         fs::remove_dir_all(&folder).unwrap();
     }

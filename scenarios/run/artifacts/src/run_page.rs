@@ -20,12 +20,7 @@ use crate::page_text;
 ///
 /// # Errors
 /// If a chart cannot be drawn; a sentence for the user.
-pub fn html(run: &Run, title: &str) -> Result<Option<String>, String> {
-    themed(run, title, &Theme::light())
-}
-
-/// The same with a theme for its charts.
-pub fn themed(run: &Run, title: &str, theme: &Theme) -> Result<Option<String>, String> {
+pub fn html(run: &Run, title: &str, theme: &Theme) -> Result<Option<String>, String> {
     let Some(session) = &run.session else { return Ok(None) };
     let Some(history) = session.history() else { return Ok(None) };
     let page = Page {

@@ -18,7 +18,7 @@ use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::Record;
 use wavetank_reports::account::{Account, KnownFaults};
 use wavetank_reports::history::History;
-use wavetank_reports::series::{Panel, read_csv, read_expectations};
+use wavetank_reports::series::{Panel, read_csv};
 
 use crate::account_file::{AccountError, AccountFile};
 use crate::format::{FIGURES, LESSON, TRACE};
@@ -59,10 +59,6 @@ impl Source for Stored {
         self.file("series.csv").map(|text| read_csv(&text)).unwrap_or_default()
     }
 
-    fn expectations(&self) -> Vec<String> {
-        self.file("series.csv").map(|text| read_expectations(&text)).unwrap_or_default()
-    }
-
     fn account(&self) -> Result<Account, String> {
         Stored::account(self)
     }
@@ -92,11 +88,6 @@ impl Stored {
     ///
     /// # Errors
     /// A sentence for the user, with the path.
-    pub fn open(run: Option<&Path>) -> Result<Self, String> {
-        Self::find(run).map_err(|error| error.to_string())
-    }
-
-    /// [`Stored::open`] with the hint as a value.
     pub fn find(run: Option<&Path>) -> Result<Self, Diagnostic> {
         Self::read(trace_of(run, "")?)
     }
@@ -362,7 +353,7 @@ mod tests {
 
     use script::{Options, Script, Unwatched};
     use trace_file::jsonl;
-    use wavetank_reports::from_trace;
+    use wavetank_reports::pictures::Facts;
 
     use super::*;
 
@@ -414,7 +405,7 @@ mod tests {
         for (place, script) in scripts.into_iter().enumerate() {
             let bytes = trace_of_script(script);
             let folder = Folder::with(&format!("same-{place}"), &bytes);
-            let stored = Stored::open(Some(&folder.0)).unwrap();
+            let stored = Stored::find(Some(&folder.0)).unwrap();
             let written = String::from_utf8(bytes).unwrap();
             let text = again(&stored);
             if let Some((a, b)) = written.lines().zip(text.lines()).find(|(a, b)| a != b) {
@@ -432,12 +423,12 @@ mod tests {
         let text = String::from_utf8(text.unwrap()).unwrap();
         let first = text.find("{\"wavetank_trace\"").unwrap();
         let folder = Folder::with("first", &text.as_bytes()[first..]);
-        let stored = Stored::open(Some(&folder.0)).unwrap();
+        let stored = Stored::find(Some(&folder.0)).unwrap();
         assert_eq!(stored.header().node_names, ["worker-1", "worker-2", "worker-3"]);
         let end = Instant::from_nanos(stored.zero().as_nanos() + stored.header().end.unwrap());
-        let mut builder = from_trace::Builder::new(stored.setup(), stored.zero(), end);
-        stored.each_record(|record| builder.take(record)).unwrap();
-        let timeline = builder.finish("x");
+        let mut facts = Facts::new(stored.setup(), stored.zero(), end);
+        stored.each_record(|record| facts.take(record)).unwrap();
+        let timeline = facts.finish().timeline;
         assert!(timeline.pods.len() > 3 && timeline.lanes.len() > 6);
     }
 
@@ -446,7 +437,10 @@ mod tests {
         let whole = trace_of_script("lab/04-scheduler.rhai");
         let read = |name: &str, bytes: &[u8]| {
             let folder = Folder::with(name, bytes);
-            let problem = Stored::open(Some(&folder.0)).and_then(|stored| stored.each_record(|_| {})).unwrap_err();
+            let problem = Stored::find(Some(&folder.0))
+                .map_err(|error| error.to_string())
+                .and_then(|stored| stored.each_record(|_| {}))
+                .unwrap_err();
             problem.split_once("trace.jsonl: ").map(|(_, problem)| problem.to_owned()).unwrap_or(problem)
         };
         assert!(read("half", &whole[..whole.len() - 5]).contains("ends in the middle of line "));
@@ -458,6 +452,8 @@ mod tests {
         assert!(read("none", b"hello\n").contains("not a trace"));
         assert!(read("binary", &[0xff, 0xfe, b'\n']).contains("not a trace"));
         assert!(read("empty", b"").contains("not a trace"));
-        assert!(Stored::open(Some(Path::new("nowhere"))).unwrap_err().contains("there is no folder nowhere"));
+        assert!(
+            Stored::find(Some(Path::new("nowhere"))).unwrap_err().to_string().contains("there is no folder nowhere")
+        );
     }
 }

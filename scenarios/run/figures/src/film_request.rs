@@ -1,14 +1,13 @@
 //! The chart `architecture`, which has many frames: as `wavetank chart` and the script function `chart` ask for it.
 
 use diagnostics::{Diagnostic, Hint};
-use wavetank_engine::kernel::Duration;
 use wavetank_engine::trace::{TraceLevel, What};
 use wavetank_reports::architecture::{Film, Narrator, NoStory, Selection, TooSmall, check_room};
 use wavetank_reports::font::MissingGlyphs;
 use wavetank_reports::story::{self, Scope};
-use wavetank_reports::{ReportError, Theme, from_trace};
+use wavetank_reports::{ReportError, Theme};
 
-use crate::chart_request::{self, Picture, Request, Source};
+use crate::chart_request::{self, FigureRequest, Picture, Source};
 pub use crate::chart_request::{ARCHITECTURE, AnyKind};
 
 /// Limit on the steps among which a story is chosen; beyond it, some are folded.
@@ -57,17 +56,17 @@ impl FilmError {
 }
 
 /// Draws the story that a request asks for.
-pub fn film(request: &Request, run: &dyn Source, theme: &Theme) -> Result<Film, FilmError> {
+pub fn film(request: &FigureRequest, run: &dyn Source, theme: &Theme) -> Result<Film, FilmError> {
     let setup = run.setup();
     let zero = run.zero();
     match () {
-        () if !request.lanes.is_empty() => return Err(FilmError::Option("lanes")),
-        () if request.by.is_some() => return Err(FilmError::Option("by")),
+        () if !request.description.lanes.is_empty() => return Err(FilmError::Option("lanes")),
+        () if request.description.by.is_some() => return Err(FilmError::Option("by")),
         () if setup.trace != TraceLevel::Full => return Err(FilmError::NoTrace),
         () => {}
     }
-    check_room(request.size, theme, request.title.as_deref() != Some(""))?;
-    let (from, to) = window(request, run)?;
+    check_room(request.size, theme, request.description.title.as_deref() != Some(""))?;
+    let (from, to) = request.read_window(run).map_err(FilmError::Chart)?;
     if from.zip(to).is_some_and(|(from, to)| from > to) {
         return Err(FilmError::Backwards);
     }
@@ -90,25 +89,7 @@ pub fn film(request: &Request, run: &dyn Source, theme: &Theme) -> Result<Film, 
     }
     let selection = Selection { from, to, scope: scope.as_ref(), detail: request.detail };
     let theme = if request.dark { theme.darkened() } else { theme.clone() };
-    Ok(Film::new(&journal, &selection, request.title.as_deref(), request.size, &theme)?)
-}
-
-/// The first and the last instant, if they are given. [ns]
-fn window(request: &Request, run: &dyn Source) -> Result<(Option<u64>, Option<u64>), FilmError> {
-    if request.from.is_none() && request.to.is_none() {
-        return Ok((None, None));
-    }
-    let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
-    let mut marks = from_trace::Builder::new(run.setup(), run.zero(), end);
-    let read = run.each(&mut |record| {
-        if matches!(record.note.what, What::Mark { .. }) {
-            marks.take(record);
-        }
-    });
-    read.map_err(FilmError::Chart)?;
-    let marks = marks.finish("");
-    let moment = |text: &Option<String>| chart_request::moment(text.as_deref(), &marks.marks).map_err(FilmError::Chart);
-    Ok((moment(&request.from)?, moment(&request.to)?))
+    Ok(Film::new(&journal, &selection, request.description.title.as_deref(), request.size, &theme)?)
 }
 
 /// What is written under a file's name.

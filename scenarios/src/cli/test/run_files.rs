@@ -91,7 +91,7 @@ fn object_to_ask_about(session: &Session, failure: &str) -> Option<String> {
     Source::each(session, &mut |record| log.take(record)).ok()?;
 
     let has_answer = |object: &str, namespace: Option<&str>| {
-        Story::of(&log, &Question { object, namespace, state: None, nth: None, all: false }).is_ok()
+        Story::find(&log, &Question { object, namespace, state: None, nth: None, all: false }).is_ok()
     };
 
     let streams = account.traffic.iter().map(|traffic| format!("traffic/{}", traffic.name));

@@ -66,13 +66,14 @@ pub enum Diagram {
 }
 
 impl Diagram {
-    /// Its length is part of the released API, so it lacks [`Diagram::References`].
-    pub const ALL: [Diagram; 5] =
-        [Diagram::Cluster, Diagram::Owners, Diagram::Scheduling, Diagram::Sequence, Diagram::Stages];
-
-    pub fn list_all() -> impl Iterator<Item = Diagram> {
-        Diagram::ALL.into_iter().chain([Diagram::References])
-    }
+    pub const ALL: [Diagram; 6] = [
+        Diagram::Cluster,
+        Diagram::Owners,
+        Diagram::Scheduling,
+        Diagram::Sequence,
+        Diagram::Stages,
+        Diagram::References,
+    ];
 
     pub fn as_str(self) -> &'static str {
         match self {

@@ -31,7 +31,7 @@ fn group(pod: &OfPod, by: PodGroups) -> String {
         PodGroups::Node if pod.node.is_empty() => "no node".to_owned(),
         PodGroups::Node => pod.node.clone(),
         PodGroups::Version => format!("{workload}, version {}", pod.version),
-        _ => workload,
+        PodGroups::Owner => workload,
     }
 }
 

@@ -67,7 +67,7 @@ impl<'a> Section<'a> {
         for (number, rows) in description.rows.iter().flatten().enumerate() {
             section.attempt(("rows", number), |section| section.add_rows(rows, description));
         }
-        if description.by.is_some_and(|by| by != PodGroups::Ungrouped) {
+        if description.by.is_some() {
             section.group_pods(description);
         }
         section.name_lone_parts();

@@ -25,14 +25,6 @@ impl fmt::Display for Overwrites {
 
 impl std::error::Error for Overwrites {}
 
-/// Checks that `output` is none of the `inputs`, under any name.
-///
-/// # Errors
-/// It is one.
-pub fn keep_inputs<P: AsRef<Path>>(output: &Path, inputs: impl IntoIterator<Item = P>) -> Result<(), Overwrites> {
-    Protected::of(inputs).check(output)
-}
-
 /// Files that must not be replaced.
 pub(super) struct Protected(BTreeMap<Identity, PathBuf>);
 

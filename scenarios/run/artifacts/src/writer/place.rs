@@ -20,8 +20,6 @@ pub struct Place {
     folders: Folders,
     /// Parent of the folders that are chosen automatically.
     out: Result<PathBuf, ProjectError>,
-    /// Other files that the command reads.
-    inputs: Vec<PathBuf>,
     recipe: Option<Recipe>,
 }
 
@@ -36,7 +34,7 @@ enum Folders {
 impl Place {
     /// A folder for files that come from no script.
     pub fn folder(folder: PathBuf) -> Place {
-        Place { script: None, folders: Folders::Named(folder), out: Ok(OUT.into()), inputs: Vec::new(), recipe: None }
+        Place { script: None, folders: Folders::Named(folder), out: Ok(OUT.into()), recipe: None }
     }
 
     /// The folder named by the user. Without one it is `out/NAME`; if another script of that name uses it,
@@ -50,12 +48,7 @@ impl Place {
             None => Folders::Free(names(&path, &format!("{}{ending}", script.stem()))),
         };
         let out = ProjectFile::find(&UserFiles::real(), &script.folder).and_then(|project| project.output_folder());
-        Place { script: Some(path), folders, out, inputs: Vec::new(), recipe: None }
-    }
-
-    /// The same place for a command that reads these files. Like the script, they stay even if it has written them.
-    pub fn keeping(self, inputs: Vec<PathBuf>) -> Place {
-        Place { inputs, ..self }
+        Place { script: Some(path), folders, out, recipe: None }
     }
 
     /// A copy of this place that also stores how to repeat the run.
@@ -78,7 +71,7 @@ impl Place {
 
     pub(super) fn inputs(&self) -> Vec<PathBuf> {
         let read = InputRecord::command_inputs().into_values().map(|input| input.real);
-        self.script.iter().chain(&self.inputs).cloned().chain(read).collect()
+        self.script.iter().cloned().chain(read).collect()
     }
 
     /// Whether files can be written there; the error is a sentence.

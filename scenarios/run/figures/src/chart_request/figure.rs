@@ -9,7 +9,7 @@ use wavetank_reports::theme::Framing;
 use wavetank_reports::timeline::PodGroups;
 use wavetank_reports::{Size, Theme};
 
-use super::{AnyKind, Request, Source, has_something, length, log, read_chart_data, subject};
+use super::{AnyKind, Source, has_something, length, log, read_chart_data, subject};
 
 /// The kinds that always show the whole cluster.
 const UNLIMITED: [Kind; 2] = [Kind::Losses, Kind::Series];
@@ -125,19 +125,6 @@ impl Material {
 }
 
 impl FigureRequest {
-    pub(super) fn from_request(request: &Request) -> FigureRequest {
-        let Request { kind, title, from, to, lanes, of, namespace, by, detail, dark, size } = request.clone();
-        let description = Description { title, from, to, lanes, by, ..Description::default() };
-        FigureRequest { description, kind, of, namespace, detail, dark, size, ..FigureRequest::default() }
-    }
-
-    /// The options that all kinds have.
-    pub fn request(&self) -> Request {
-        let FigureRequest { description, kind, of, namespace, detail, dark, size, .. } = self.clone();
-        let Description { title, from, to, lanes, by, .. } = description;
-        Request { kind, title, from, to, lanes, of, namespace, by, detail, dark, size }
-    }
-
     pub fn set_kind(&mut self, kind: AnyKind) {
         self.kind = kind.still();
         self.moves = kind == AnyKind::Architecture;
@@ -148,13 +135,13 @@ impl FigureRequest {
         match self.description.diagram {
             _ if self.moves => AnyKind::Architecture,
             Some(diagram) => AnyKind::Diagram(diagram),
-            None => AnyKind::Still(self.request().chosen_kind()),
+            None => AnyKind::Still(self.still_kind()),
         }
     }
 
     /// Fails for an option that only kinds with rows have, if this kind has none.
     pub fn needs_rows(&self, option: &'static str) -> Result<(), ChartError> {
-        match self.request().chosen_kind() {
+        match self.still_kind() {
             _ if self.moves => Err(ChartError::NoRows { kind: "architecture", option }),
             _ if self.description.diagram.is_some() && option != "runs" => Ok(()),
             _ if self.description.diagram.is_some() => {
@@ -215,7 +202,7 @@ impl FigureRequest {
             return self.draw(&[self.material(run, name, false)?], theme);
         }
 
-        let scene = self.request().chain(run, name, &self.theme(theme))?;
+        let scene = self.chain(run, &self.theme(theme))?;
         let description = self.description.clone();
         Ok(Figure { scene, description, steps: Vec::new(), shown: (0, 0), rows: Vec::new(), events: Vec::new() })
     }
@@ -329,7 +316,7 @@ impl FigureRequest {
         if self.kind.is_some() || self.detail == Detail::High {
             self.add_kind(&mut material, run, is_compared)?;
         } else if self.description.has_rows() {
-            let known = self.request().known(run, name, None).map_err(ChartError::Run)?;
+            let known = self.known(run, None).map_err(ChartError::Run)?;
             let lanes = known.extras(&Options::default(), false).map_err(ChartError::Run)?.lanes;
             material.extras = Extras { lanes, panels: run.panels(), preset: None };
         }
@@ -338,10 +325,9 @@ impl FigureRequest {
 
     /// Adds the rows, the caption and the grouping that a kind stands for.
     fn add_kind(&self, material: &mut Material, run: &dyn Source, is_compared: bool) -> Result<(), ChartError> {
-        let request = self.request();
-        let kind = request.chosen_kind();
+        let kind = self.still_kind();
         let scope = self.scope(run, kind)?;
-        let known = request.known(run, &material.name, scope.as_ref()).map_err(ChartError::Run)?;
+        let known = self.known(run, scope.as_ref()).map_err(ChartError::Run)?;
 
         let has_summary = matches!(kind, Kind::Timeline | Kind::Pods | Kind::Replicas);
         material.caption = match &scope {
@@ -349,7 +335,7 @@ impl FigureRequest {
                 has_something(&known, kind, name)?;
                 Some(format!("{}: {name}", subject(kind)))
             }
-            None if has_summary && request.lanes.is_empty() => None,
+            None if has_summary && self.description.lanes.is_empty() => None,
             None => Some(subject(kind).to_owned()),
         };
 
@@ -366,8 +352,8 @@ impl FigureRequest {
         let from = Some(start);
         let to = Some(end);
 
-        let lanes = if self.has_lanes_as_rows() { Vec::new() } else { request.lanes };
-        let options = Options { kind, from, to, lanes, detail: self.detail, size: self.size, ..Options::default() };
+        let lanes = if self.has_lanes_as_rows() { Vec::new() } else { self.description.lanes.clone() };
+        let options = Options { kind, from, to, lanes, detail: self.detail, size: self.size };
         material.extras = known.extras(&options, scope.is_some()).map_err(ChartError::Run)?;
         if material.extras.preset.as_ref().is_some_and(|preset| preset.has_pods && !preset.has_default_rows) {
             material.by = Some(known.timeline.pod_groups);

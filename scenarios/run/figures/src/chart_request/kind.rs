@@ -17,7 +17,7 @@ pub enum AnyKind {
 impl AnyKind {
     /// Reads a kind; the error lists all.
     pub fn parse(text: &str) -> Result<AnyKind, String> {
-        let all = Kind::ALL.map(AnyKind::Still).into_iter().chain(Diagram::list_all().map(AnyKind::Diagram));
+        let all = Kind::ALL.map(AnyKind::Still).into_iter().chain(Diagram::ALL.map(AnyKind::Diagram));
         let all: Vec<AnyKind> = all.chain([AnyKind::Architecture]).collect();
         let names: Vec<&str> = all.iter().map(|kind| kind.as_str()).collect();
         super::word(text, |text| all.iter().copied().find(|kind| kind.as_str() == text), &names)

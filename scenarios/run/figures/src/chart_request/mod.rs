@@ -15,14 +15,14 @@ use simulation::session::repeated_commands::complete_account;
 use trace_file::jsonl::PresentPod;
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::{Duration, Instant};
-use wavetank_engine::trace::Record;
+use wavetank_engine::trace::{Record, What};
 use wavetank_reports::account::{Account, KnownFaults};
 use wavetank_reports::canvas::{self, Scene};
-use wavetank_reports::drawing::figure::Figure;
-use wavetank_reports::drawing::{ChartData, Look, Observer};
-use wavetank_reports::from_trace::AccountBuilder;
+use wavetank_reports::drawing::figure::{Description, Figure};
+use wavetank_reports::drawing::{ChartData, Observer};
+use wavetank_reports::from_trace::{AccountBuilder, marks_and_faults};
 use wavetank_reports::history::History;
-use wavetank_reports::pictures::{Detail, Facts, Kind, Known, Options};
+use wavetank_reports::pictures::{Detail, Facts, Kind, Known, Options, draw_story};
 use wavetank_reports::series::Panel;
 use wavetank_reports::story::{Log, Question, Scope, Story};
 use wavetank_reports::timeline::{Mark, PodGroups};
@@ -34,26 +34,6 @@ pub use self::kind::{ARCHITECTURE, AnyKind};
 
 /// Pixels of a bitmap per pixel of the drawing.
 const SCALE: f64 = 2.0;
-
-/// What a chart should show.
-#[derive(Clone, Debug, Default)]
-pub struct Request {
-    /// `None`: the lesson, or the cascade of an object.
-    pub kind: Option<Kind>,
-    pub title: Option<String>,
-    /// A time or the name of a mark.
-    pub from: Option<String>,
-    pub to: Option<String>,
-    pub lanes: Vec<String>,
-    /// `pod/web-0`, `deployment/web`.
-    pub of: Option<String>,
-    /// Namespace of that object, if several have one of its name.
-    pub namespace: Option<String>,
-    pub by: Option<PodGroups>,
-    pub detail: Detail,
-    pub dark: bool,
-    pub size: Size,
-}
 
 /// The format of a picture file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,10 +97,6 @@ pub trait Source {
     fn each(&self, take: &mut dyn FnMut(&Record)) -> Result<(), String>;
     /// The measured quantities.
     fn panels(&self) -> Vec<Panel>;
-    /// The texts of what the script has expected.
-    fn expectations(&self) -> Vec<String> {
-        Vec::new()
-    }
     /// What happened in the run; by default, the part of that which its records have.
     fn account(&self) -> Result<Account, String> {
         derived_account(self)
@@ -185,10 +161,6 @@ impl Source for Session {
         crate::series::chart(self, "").map(|chart| chart.panels).unwrap_or_default()
     }
 
-    fn expectations(&self) -> Vec<String> {
-        Session::expectations(self)
-    }
-
     fn account(&self) -> Result<Account, String> {
         Ok(complete_account(self))
     }
@@ -236,72 +208,48 @@ pub fn read_chart_data(run: &dyn Source) -> Result<ChartData, Unreadable> {
     Ok(chart_data.with_history(run.object_history()?))
 }
 
-/// The charts of the sections of a page. Instants are nanoseconds since the script's zero; a command that begins at
-/// `to` belongs to the next section.
-#[derive(Clone, Debug)]
-pub struct Sections(ChartData);
-
-impl Sections {
-    /// # Errors
-    /// If the records cannot be read.
-    pub fn of(run: &dyn Source) -> Result<Sections, Unreadable> {
-        read_chart_data(run).map(Sections)
-    }
-
-    /// The chart of what the commands of a section did; `None` if nothing has changed. Its `title` is the
-    /// section's heading, and its `description` begins with it.
-    pub fn scene(&self, from: u64, to: u64, size: Size, theme: &Theme) -> Option<Scene> {
-        self.0.section_scene(from, to, &Look::of(size), theme)
-    }
-
-    /// The subtitle of that chart, which says what happened.
-    pub fn finding(&self, from: u64, to: u64) -> Option<String> {
-        self.0.section_finding(from, to)
-    }
-
-    /// The default chart of the whole run.
-    pub fn whole(&self, size: Size, theme: &Theme) -> Scene {
-        self.0.scene(None, None, &Look::of(size), theme)
-    }
-}
-
-impl Request {
-    /// The kind that is drawn.
-    pub fn chosen_kind(&self) -> Kind {
+impl FigureRequest {
+    /// The kind that is drawn, unless it is a diagram or moves.
+    fn still_kind(&self) -> Kind {
         self.kind.unwrap_or(if self.of.is_some() { Kind::Cascade } else { Kind::Timeline })
     }
 
-    /// Lays out the chart. `title` is the name of the run, for a run that has no title of its own.
-    ///
-    /// # Errors
-    /// A sentence for the user.
-    pub fn scene(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, String> {
-        let figure = FigureRequest::from_request(self).figure(run, title, theme);
-        figure.map(|figure| figure.scene).map_err(|error| error.to_string())
-    }
-
     /// Lays out a cascade or a waterfall.
-    fn chain(&self, run: &dyn Source, title: &str, theme: &Theme) -> Result<Scene, ChartError> {
+    fn chain(&self, run: &dyn Source, theme: &Theme) -> Result<Scene, ChartError> {
         let log = log(run)?;
         let scope = self.of.as_ref().map(|of| Scope::find(&log, of, self.namespace.as_deref()));
         let scope = scope.transpose().map_err(ChartError::Object)?;
-        let mut known = self.known(run, title, scope.as_ref()).map_err(ChartError::Run)?;
+        length(run).map_err(ChartError::Run)?;
+        let (from, _) = self.read_window(run).map_err(ChartError::Run)?;
 
-        let from = moment(self.from.as_deref(), &known.timeline.marks).map_err(ChartError::Run)?;
-        let to = moment(self.to.as_deref(), &known.timeline.marks).map_err(ChartError::Run)?;
-        known.story = self.story(&log, scope.as_ref(), from)?;
-
-        let Request { title, lanes, by, detail, size, .. } = self.clone();
-        let options = Options { kind: self.chosen_kind(), title, from, to, lanes, by, detail, size };
-        known.scene(&options, theme).map_err(ChartError::Run)
+        let story = self.story(&log, scope.as_ref(), from)?;
+        let options = Options { kind: self.still_kind(), detail: self.detail, size: self.size, ..Options::default() };
+        Ok(draw_story(&story, self.description.title.as_deref(), &options, theme))
     }
 
-    fn known(&self, run: &dyn Source, title: &str, scope: Option<&Scope>) -> Result<Known, String> {
+    /// The instants of `from` and `to`, which may name marks. [ns]
+    pub(crate) fn read_window(&self, run: &dyn Source) -> Result<(Option<u64>, Option<u64>), String> {
+        let Description { from, to, .. } = &self.description;
+        if from.is_none() && to.is_none() {
+            return Ok((None, None));
+        }
+        let mut records = Vec::new();
+        run.each(&mut |record| {
+            if matches!(record.note.what, What::Mark { .. }) {
+                records.push(record.clone());
+            }
+        })?;
+        let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
+        let (marks, _) = marks_and_faults(&records, run.setup(), KnownFaults::default(), run.zero()..end);
+        Ok((moment(from.as_deref(), &marks)?, moment(to.as_deref(), &marks)?))
+    }
+
+    fn known(&self, run: &dyn Source, scope: Option<&Scope>) -> Result<Known, String> {
         let mut known = match (run.find_known(), scope) {
             (Some(kept), None) => kept.clone(),
-            _ => read_known(run, title, scope)?,
+            _ => read_known(run, scope)?,
         };
-        if matches!(self.chosen_kind(), Kind::Timeline | Kind::Replicas | Kind::Losses) {
+        if matches!(self.still_kind(), Kind::Timeline | Kind::Replicas | Kind::Losses) {
             known.account = run.account()?;
         }
         if scope.is_some() {
@@ -316,25 +264,27 @@ impl Request {
 
     /// How the first pod became ready, as `wavetank why` shows it; how the object reached its latest state if it has no
     /// such pod.
-    fn story(&self, log: &Log<'_>, scope: Option<&Scope>, from: Option<u64>) -> Result<Option<Story>, ChartError> {
+    fn story(&self, log: &Log<'_>, scope: Option<&Scope>, from: Option<u64>) -> Result<Story, ChartError> {
         let first = Story::of_first_pod(log, scope, from.unwrap_or_default() as i64);
         match (first, &self.of) {
-            (Some(story), _) => Ok(Some(story)),
-            (None, None) => Ok(None),
+            (Some(story), _) => Ok(story),
+            (None, None) => {
+                Err(ChartError::Run("no pod became ready, so there is no chain of causes to show".to_owned()))
+            }
             (None, Some(of)) if from.is_some() => {
                 Err(ChartError::Run(format!("no pod of {of} became ready after this time")))
             }
             (None, Some(object)) => {
                 let namespace = self.namespace.as_deref();
                 let question = Question { object, namespace, ..Question::default() };
-                Story::find(log, &question).map(Some).map_err(ChartError::Object)
+                Story::find(log, &question).map_err(ChartError::Object)
             }
         }
     }
 }
 
 /// What the records of a run, or those about one object, tell the kinds of chart.
-pub(crate) fn read_known(run: &dyn Source, title: &str, scope: Option<&Scope>) -> Result<Known, String> {
+pub(crate) fn read_known(run: &dyn Source, scope: Option<&Scope>) -> Result<Known, String> {
     let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(length(run)?))
         .with_faults(run.known_faults());
     if scope.is_none() {
@@ -345,7 +295,7 @@ pub(crate) fn read_known(run: &dyn Source, title: &str, scope: Option<&Scope>) -
             facts.take(record);
         }
     })?;
-    Ok(facts.finish(title))
+    Ok(facts.finish())
 }
 
 /// The length of a run that has one. [ns]
@@ -428,11 +378,6 @@ impl FromStr for Grouping {
         let parse = |text: &str| GROUPINGS.into_iter().find(|(word, _)| *word == text);
         word(text, parse, &GROUPINGS.map(|(word, _)| word)).map(|(_, groups)| Grouping(groups))
     }
-}
-
-/// Reads a kind of chart.
-pub fn kind(text: &str) -> Result<Kind, String> {
-    word(text, Kind::parse, &Kind::ALL.map(Kind::as_str))
 }
 
 /// Reads the place where a chart will stand.

@@ -31,7 +31,7 @@ pub(super) struct LoadedRun<'a> {
 }
 
 impl<'a> LoadedRun<'a> {
-    pub fn read(source: &'a dyn Source, name: &str) -> Result<LoadedRun<'a>, ChartError> {
+    pub fn read(source: &'a dyn Source) -> Result<LoadedRun<'a>, ChartError> {
         let end = source.zero() + Duration::from_nanos(source.end().unwrap_or(0));
         let mut observer = Observer::new(source.setup(), source.zero(), end, source.present());
         let mut records = Vec::new();
@@ -58,7 +58,7 @@ impl<'a> LoadedRun<'a> {
             panels,
             faults: source.known_faults(),
         };
-        run.known = Some(read_known(&run, name, None).map_err(ChartError::Run)?);
+        run.known = Some(read_known(&run, None).map_err(ChartError::Run)?);
         Ok(run)
     }
 

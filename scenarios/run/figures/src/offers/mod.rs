@@ -49,7 +49,7 @@ impl Offers {
     /// # Errors
     /// If the run cannot be read, or lacks an event or object that `wanted` names.
     pub fn of_run(run: &dyn Source, name: &str, wanted: &FigureRequest, theme: &Theme) -> Result<Offers, ChartError> {
-        let run = LoadedRun::read(run, name)?;
+        let run = LoadedRun::read(run)?;
         Search::new(&run, name, wanted, theme)?.try_all_kinds(true)
     }
 
@@ -58,7 +58,7 @@ impl Offers {
     /// # Errors
     /// If the run cannot be read.
     pub fn of_section(run: &dyn Source, name: &str, heading: &str, theme: &Theme) -> Result<Offers, ChartError> {
-        let run = LoadedRun::read(run, name)?;
+        let run = LoadedRun::read(run)?;
         let none = Offers { record_count: run.record_count, ..Offers::default() };
         let mut wanted = FigureRequest::default();
         wanted.description.from = name_section_start(&run, heading)?;

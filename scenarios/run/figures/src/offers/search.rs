@@ -246,7 +246,7 @@ impl<'a> Search<'a> {
 
     fn draw_film(&self, request: FigureRequest) -> Option<Offer> {
         let theme = self.theme.clone().with_framing(request.framing);
-        let film = film_request::film(&request.request(), self.run, &theme).ok()?;
+        let film = film_request::film(&request, self.run, &theme).ok()?;
         Some(Offer {
             request,
             svg: film.animated_svg(),

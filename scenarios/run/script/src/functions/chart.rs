@@ -136,7 +136,7 @@ pub(super) fn lay_out(
     let theme = host.theme()?;
     if request.moves {
         let theme = theme.with_framing(request.framing);
-        let film = film_request::film(&request.request(), host.session()?, &theme);
+        let film = film_request::film(&request, host.session()?, &theme);
         let film = film.map_err(|error| Problem::of(error.diagnostic()))?;
         return Ok(Drawn { request, content: Content::Film(Box::new(film)) });
     }

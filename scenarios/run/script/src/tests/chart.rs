@@ -1,6 +1,6 @@
 //! Charts of a run, as `chart` and `wavetank chart` ask for them.
 
-use figures::chart_request::Request;
+use figures::chart_request::FigureRequest;
 use simulation::session::Session;
 use wavetank_reports::Theme;
 use wavetank_reports::pictures::Kind;
@@ -21,8 +21,8 @@ fn session() -> Session {
 fn a_chart_of_an_object_shows_what_belongs_to_it_alone() {
     let session = session();
     let draw = |kind, of: &str| {
-        let request = Request { kind: Some(kind), of: Some(of.to_owned()), ..Request::default() };
-        request.scene(&session, "x", &Theme::light())
+        let request = FigureRequest { kind: Some(kind), of: Some(of.to_owned()), ..FigureRequest::default() };
+        request.figure(&session, "x", &Theme::light()).map(|figure| figure.scene).map_err(|error| error.to_string())
     };
     for kind in [Kind::Timeline, Kind::Cascade, Kind::Waterfall, Kind::Pods, Kind::Replicas, Kind::Nodes] {
         let scene = draw(kind, "deployment/web").unwrap();

@@ -1,6 +1,6 @@
 //! Work in pods: CPU, memory, probes behind requests, calls between Services, local storage.
 
-use figures::chart_request::Request;
+use figures::chart_request::FigureRequest;
 use wavetank_reports::pictures::Kind;
 use wavetank_reports::{Theme, series};
 
@@ -409,8 +409,9 @@ fn a_cascade_tells_load_from_the_steps_of_the_kubelet() {
         traffic("service/web", #{ rps: 20, service_time: "100ms", concurrency: 1, timeout: "3s" });
         run_for("30s");"#
     ));
-    let request = Request { kind: Some(Kind::Cascade), from: Some("load".to_owned()), ..Request::default() };
-    let scene = request.scene(&run.session.unwrap(), "x", &Theme::light()).unwrap();
+    let mut request = FigureRequest { kind: Some(Kind::Cascade), ..FigureRequest::default() };
+    request.description.from = Some("load".to_owned());
+    let scene = request.figure(&run.session.unwrap(), "x", &Theme::light()).unwrap().scene;
     let texts: String = scene.text_boxes().iter().map(|(text, _)| format!("{text}\n")).collect();
     assert!(texts.contains("sends requests") && texts.contains("kubelet") && !texts.contains("is down"), "{texts}");
 }

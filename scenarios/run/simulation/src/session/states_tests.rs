@@ -88,7 +88,11 @@ fn causes_lead_from_a_ready_pod_to_the_command() {
     session.start_kubectl(COMMANDS[0].split(' ').map(str::to_owned).collect(), None);
     session.run_until(10_000_000_000);
     let history = session.history().unwrap();
-    let chain = history.chain_of_last("is ready");
+    let ready = history.steps.iter().rfind(|step| history.words(step.text) == "is ready");
+    let causes = std::iter::successors(ready, |step| history.steps.get(step.cause?.number()));
+    let mut chain =
+        Vec::from_iter(causes.map(|step| format!("{}: {}", history.words(step.by), history.words(step.text))));
+    chain.reverse();
     assert!(chain[0].starts_with("kubectl: $ kubectl create deployment web"), "{chain:?}");
     let expected = ["deployment-controller: created", "replicaset-controller: created", "kube-scheduler: bound to"];
     for step in expected {

@@ -34,7 +34,7 @@ pub enum PictureRule {
 impl PictureRule {
     pub fn list_all() -> impl Iterator<Item = (&'static str, PictureRule)> {
         let plain = [("auto", PictureRule::Auto), ("none", PictureRule::None), ("timeline", PictureRule::Timeline)];
-        plain.into_iter().chain(Diagram::list_all().map(|diagram| (diagram.as_str(), PictureRule::Diagram(diagram))))
+        plain.into_iter().chain(Diagram::ALL.map(|diagram| (diagram.as_str(), PictureRule::Diagram(diagram))))
     }
 
     pub fn parse(text: &str) -> Option<PictureRule> {

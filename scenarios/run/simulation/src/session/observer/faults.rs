@@ -12,7 +12,7 @@ use wavetank_engine::trace::What;
 use wavetank_engine::world::faults::Struck;
 use wavetank_engine::{Setup, World};
 use wavetank_reports::account::{self, FaultKind, KnownFaults, Target};
-use wavetank_reports::from_trace::{AccountBuilder, marks_and_known_faults};
+use wavetank_reports::from_trace::{AccountBuilder, marks_and_faults};
 use wavetank_reports::timeline::{Band, Mark};
 
 use super::Observer;
@@ -74,7 +74,7 @@ impl Session {
     /// The marks of the script and the bands of its faults, for a chart.
     pub fn marks_and_bands(&self) -> (Vec<Mark>, Vec<Band>) {
         let landmarks = self.world.trace().landmarks();
-        marks_and_known_faults(landmarks, self.world.setup(), self.known_faults(), self.zero..self.world.now())
+        marks_and_faults(landmarks, self.world.setup(), self.known_faults(), self.zero..self.world.now())
     }
 
     /// What was done in a node's shell, such as moving a manifest away, has its times only among the trace's landmarks.
