@@ -106,6 +106,9 @@ impl FindingName {
     pub(crate) fn find_former(finding: &Finding) -> Self {
         let is_scalable = matches!(&*finding.who.kind, "Deployment" | "StatefulSet" | "ReplicaSet");
         match finding.name {
+            Self::DrainedTogether => Self::PodsEvictedTogether,
+            Self::MayShareNode => Self::PodsLostTogether,
+            Self::AutoscalerWithoutTarget => Self::NotJudged,
             Self::PodsReplacedTogether if finding.who.is_per_node() => Self::NoOtherNode,
             Self::SingleReplica if !is_scalable => Self::of_effect(finding),
             name => name,

@@ -75,14 +75,8 @@ impl Exception {
 
     /// Whether it accepts such a finding about one of its objects.
     pub fn covers(&self, finding: &Finding) -> bool {
-        // Each of the later names says no more than an earlier one, which teams may have accepted already.
-        let earlier = match finding.name {
-            FindingName::DrainedTogether => FindingName::PodsEvictedTogether,
-            FindingName::MayShareNode => FindingName::PodsLostTogether,
-            FindingName::AutoscalerWithoutTarget => FindingName::NotJudged,
-            _ => FindingName::find_former(finding),
-        };
-        self.finding.map_or(!finding.effect.is_objection(), |name| name == finding.name || name == earlier)
+        let former = FindingName::find_former(finding);
+        self.finding.map_or(!finding.effect.is_objection(), |name| name == finding.name || name == former)
             && self.level.is_none_or(|worst| finding.level <= worst)
             && self.during.is_none_or(|during| during == During::of(finding))
     }
