@@ -189,18 +189,6 @@ fn only_the_last_attempt_is_a_result() {
 }
 
 #[test]
-fn a_snapshot_with_all_attempts_keeps_passing() {
-    let stored = include_str!("conditions/all-attempts.txt");
-    let folder = Folder::new("conditions-stored");
-    folder.write("a.rhai", POLL);
-    folder.write("a.snapshot", stored);
-    folder.run("test a.rhai").ends(0);
-
-    folder.write("a.snapshot", &stored.replace("configmap/late\n", "configmap/early\n"));
-    folder.run("test a.rhai").ends(1);
-}
-
-#[test]
 fn old_values_may_be_checked_beside_new_ones() {
     let script = r#"let victim = pods()[0];
         kill_container(victim);

@@ -112,6 +112,7 @@ fn an_older_snapshot_with_a_guessed_start_passes_until_there_is_a_new_finding() 
         (assumed by default) [ready-too-early]\n";
     let older = folder.read("tests/3-rollout.snapshot").replace(heading, &format!("{heading}{guess}"));
     let older = older.replace(" [stops-too-early]", ", and requests keep arriving for 2s [stops-too-early]");
+    let older = older.replace("wavetank snapshot 5", "wavetank snapshot 3");
     assert!(older.contains(guess) && older.contains("keep arriving"), "{older}");
     folder.write("tests/3-rollout.snapshot", &older);
     folder.run(test).ends(0);

@@ -118,6 +118,7 @@ mod shrinking;
 mod site_text;
 mod sleeping_controllers;
 mod slide_figures;
+mod snapshot_formats;
 mod snapshot_times;
 mod snapshot_values;
 mod snapshots;

@@ -117,7 +117,7 @@ $ kubectl rollout restart deployment/web
     folder.write("t.snapshot", stored);
     folder.run("test t.rhai --strict").ends(0).says("older format");
 
-    folder.write("t.snapshot", &stored.replace("snapshot 3", "snapshot 4"));
+    folder.write("t.snapshot", &stored.replace("snapshot 3", "snapshot 5"));
     folder.run("test t.rhai").ends(1).says("no pod is available for ≈4m").says("before: for less than 5s");
 }
 

@@ -24,7 +24,7 @@ fn a_computed_value_is_compared_whatever_its_shape() {
     );
 
     insta::assert_snapshot!(folder.read("t.snapshot"), @r#"
-    wavetank snapshot 4
+    wavetank snapshot 5
     seed 1, profile laptop
 
     $ kubectl create -f - <<EOF
@@ -68,7 +68,7 @@ fn tokens_are_masked() {
     );
 
     insta::assert_snapshot!(folder.read("t.snapshot"), @r"
-    wavetank snapshot 4
+    wavetank snapshot 5
     seed 1, profile laptop
 
     $ kubectl run client --image=busybox:1.36 -- sleep 1000
@@ -106,7 +106,7 @@ fn a_time_of_the_script_is_compared_with_a_tolerance() {
     );
 
     insta::assert_snapshot!(folder.read("t.snapshot"), @r"
-    wavetank snapshot 4
+    wavetank snapshot 5
     seed 1, profile laptop
 
     $ kubectl create configmap a
@@ -138,7 +138,7 @@ fn an_output_that_the_script_reads_is_not_stored() {
     let folder = store(READING);
 
     insta::assert_snapshot!(folder.read("t.snapshot"), @r"
-    wavetank snapshot 4
+    wavetank snapshot 5
     seed 1, profile laptop
 
     $ kubectl apply -f - <<EOF

@@ -251,7 +251,7 @@ ConfigMap default/a: created
 #[test]
 fn a_file_that_cannot_be_read_says_why() {
     let folder = kept("", "");
-    for (text, why) in [("5\n", "has version 5"), ("3\n\n$ ls\n<<<<<<< HEAD\n", "line 4 is no part of a snapshot")] {
+    for (text, why) in [("6\n", "has version 6"), ("3\n\n$ ls\n<<<<<<< HEAD\n", "line 4 is no part of a snapshot")] {
         folder.write("t.snapshot", &format!("wavetank snapshot {text}"));
         folder.run("test t.rhai").ends(2).says(why);
     }

@@ -9,7 +9,7 @@
 //! * [`session`] – the cluster, and kubectl, etcdctl and the reader's terminal; [`coroutine`] – suspends such a
 //!   program while it waits; [`transcript`] – the commands and their output.
 //! * [`budget`] – how much simulated programs may compute, hold and print; [`interrupt`] – ends a run early.
-//! * [`history`] – the states of objects, for snapshots.
+//! * [`history`] – follows the writes of objects, for snapshots.
 //! * [`measures`] – the placement of a workload; `allocation` – the use of a cluster over time; [`explaining`] – the
 //!   scheduler's decisions.
 

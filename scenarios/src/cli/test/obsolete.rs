@@ -13,21 +13,17 @@ pub(super) struct Obsolete {
     pub path: PathBuf,
     /// Where its script would be.
     pub script: PathBuf,
-    /// The first format has two files without a header. One alone may be a transcript that the user has saved.
+    /// Whether it cannot be another file of the user's, so that it may be deleted.
     is_certain: bool,
 }
 
 impl Obsolete {
     pub fn all(orphans: &[PathBuf]) -> Vec<Obsolete> {
-        let pairs = Vec::from_iter(orphans.iter().filter_map(|path| Some((path, snapshot::script_of(path)?))));
-        let obsolete = |(path, script): &(&PathBuf, PathBuf)| {
-            let with_header = snapshot::file(script);
-            let has_partner =
-                || pairs.iter().any(|(other, of)| of == script && other != path && **other != with_header);
-            let is_certain = **path == with_header || has_partner();
-            Obsolete { path: (*path).clone(), script: script.clone(), is_certain }
+        let obsolete = |path: &PathBuf| {
+            let script = snapshot::script_of(path)?;
+            Some(Obsolete { path: path.clone(), is_certain: snapshot::is_certainly_snapshot(path, &script), script })
         };
-        pairs.iter().map(obsolete).collect()
+        orphans.iter().filter_map(obsolete).collect()
     }
 
     pub fn handle(&self, action: Unreferenced, console: &Console) -> Result<(), Failure> {

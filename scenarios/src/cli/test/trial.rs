@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use artifacts::snapshot::{self, Snapshot};
+use artifacts::snapshot::{self, Snapshot, Stored};
 use diagnostics::PathText;
 use inputs::files::UserFiles;
 use script::outline::Item;
@@ -92,6 +92,12 @@ struct Check<'a> {
 
 impl Check<'_> {
     fn verdict(&mut self) -> Result<Verdict, Failure> {
+        let stored =
+            if self.script.is_page() { Ok(None) } else { Stored::read(&self.test.path).map_err(Failure::error) };
+        if let Ok(Some(stored)) = &stored {
+            stored.prepare(&mut self.options);
+        }
+
         let mut run = script::run_in_course(&UserFiles::real(), &self.script, &self.options, self.earlier);
         if !self.script.is_page() && checks_nothing(&run) {
             let place = Place { file: self.script.name.clone(), line: 0, column: 0 };
@@ -111,22 +117,21 @@ impl Check<'_> {
         }
 
         let run = self.healthy(run)?;
-        if self.script.is_page() { self.compare_page(run) } else { self.compare_snapshot(run) }
+        if self.script.is_page() { self.compare_page(run) } else { self.compare_snapshot(run, stored) }
     }
 
-    fn compare_snapshot(&mut self, mut run: Run) -> Result<Verdict, Failure> {
+    fn compare_snapshot(&mut self, mut run: Run, stored: Result<Option<Stored>, Failure>) -> Result<Verdict, Failure> {
         // The cluster runs on for the snapshot, which is incomplete after a signal.
         run.session.iter_mut().for_each(|session| session.set_interrupt(self.options.interrupt.clone()));
         let mut new = Box::new(Snapshot::of(&mut run, &self.options));
         let run = self.healthy(run)?;
-        let stored = Snapshot::read(&self.test.path, &run);
         if let Ok(Some(stored)) = &stored {
-            new.keep_outputs_of(&stored.snapshot);
+            stored.keep_outputs_in(&mut new, &run, &self.options);
         }
 
         if self.update {
             // An unreadable snapshot, for example after a merge conflict, is replaced.
-            let is_current = stored.ok().flatten().is_some_and(|stored| stored.text == new.text());
+            let is_current = stored.ok().flatten().is_some_and(|stored| stored.is_same_as(&new));
             if !is_current {
                 self.warn_of_outages(&run);
             }
@@ -134,16 +139,16 @@ impl Check<'_> {
             return Ok(Verdict::Passed);
         }
 
-        let Some(stored) = stored.map_err(Failure::error)? else {
+        let Some(stored) = stored? else {
             self.trial.change = Some(Change::Snapshot { new, diff: None });
             let file = snapshot::file(Path::new(&self.script.name));
             return Err(Failure::new(Kind::Failed, format!("there is no snapshot {} yet", file.to_text())));
         };
-        let Some(difference) = snapshot::difference(&stored.snapshot, &new) else {
+        let Some(difference) = stored.compare(&new, &run, &self.options) else {
             let path = self.test.path.to_text();
             let warning = |line| format!("{path}: not compared, because other pods were on the node: {line}");
-            self.trial.warnings.extend(snapshot::excused(&stored.snapshot, &new).into_iter().map(warning));
-            return Ok(if stored.version < snapshot::VERSION { Verdict::PassedOld } else { Verdict::Passed });
+            self.trial.warnings.extend(stored.list_excused(&new).into_iter().map(warning));
+            return Ok(if stored.has_older_format() { Verdict::PassedOld } else { Verdict::Passed });
         };
 
         let failure = Failure::of_difference(&difference);

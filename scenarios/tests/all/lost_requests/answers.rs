@@ -93,13 +93,13 @@ fn a_partition_lowers_the_share() {
 }
 
 #[test]
-fn a_snapshot_that_names_the_routing_lag_still_passes() {
+fn an_older_snapshot_that_names_the_routing_lag_still_passes() {
     let folder = Folder::new("snapshot-with-lag");
     write_revisions(&folder, &json!({"main/lifecycle": null}), &Value::Null);
     folder.write("it.rhai", r#"cluster(); kubectl("apply -f old.yaml"); run_for("1m"); trial("rollout");"#);
     folder.run("test it.rhai --update").ends(0);
 
-    let snapshot = folder.read("it.snapshot");
+    let snapshot = folder.read("it.snapshot").replace("wavetank snapshot 5", "wavetank snapshot 3");
     let older = snapshot.replace(" [stops-too-early]", ", and requests keep arriving for 2s [stops-too-early]");
     assert_ne!(older, snapshot);
     folder.write("it.snapshot", &older);

@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 
 use super::command_line::{self, Effect};
-use super::step::{Entry, Fact, Severity, Step};
-use super::{Exit, of_run};
+use super::of_run;
+use super::step::{Entry, Exit, Fact, Severity, Step};
 
 /// The steps of the new run that are compared with those of the snapshot.
 pub(super) fn leave_out(before: &[Step], now: &[Step]) -> Vec<Step> {

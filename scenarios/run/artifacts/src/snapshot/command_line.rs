@@ -67,6 +67,11 @@ pub(super) fn applies(line: &str) -> bool {
     matches!(verb(line), "apply" | "create" | "replace" | "delete")
 }
 
+/// Whether it passes on the user's data, which may look like a message of kubectl.
+pub(super) fn prints_any_text(line: &str) -> bool {
+    matches!(verb(line), "logs" | "exec" | "get")
+}
+
 /// Whether its output has the counters of etcd, or metrics.
 pub(super) fn prints_counters(line: &str) -> bool {
     ["etcdctl", "etcdutl", "/metrics", ":2379"].iter().any(|word| line.contains(word))

@@ -7,8 +7,8 @@ use wavetank_reports::account::Reason;
 
 use super::command_line::{self, Effect};
 use super::report::{Difference, changed_exit, changed_lines, error_of, quoted, shortened};
-use super::step::{Entry, Fact, Severity, Step};
-use super::{Command, Exit, Snapshot, braces, old_findings, outcome, output};
+use super::step::{Command, Entry, Exit, Fact, Severity, Step};
+use super::{braces, outcome, output};
 
 struct Change {
     rank: Rank,
@@ -49,10 +49,9 @@ pub(super) fn steps(before: &[Step], now: &[Step]) -> Difference {
     report(changes.into_iter().map(|(_, change)| change).collect())
 }
 
-/// For a run that passes: its lines with trouble that the snapshot lacks, and that another placement excuses.
-pub fn excused(before: &Snapshot, now: &Snapshot) -> Vec<String> {
+/// The lines with trouble that only `now` has, and that depend on placement.
+pub(super) fn list_excused(before: &[Step], now: &[Step]) -> Vec<String> {
     let mut lines = Vec::new();
-    let Some((before, now)) = before.steps.as_ref().zip(now.steps.as_ref()) else { return lines };
     for (old, new) in paired(before, now, |step| main_action(step).map(title)) {
         let Some((old, new)) = old.zip(new) else { continue };
         let known =
@@ -150,10 +149,6 @@ fn entries(before: Option<&Entry>, now: Option<&Entry>) -> Vec<Change> {
         (Some(Entry::Command(old)), Some(Entry::Command(new))) if old.line == new.line => commands(old, new, &context),
         _ if before == now => Vec::new(),
         (Some(Entry::Value { name: old_name, lines: old }), Some(Entry::Value { name, lines })) if old_name == name => {
-            let old = &old_findings::update(old, lines);
-            if old == lines {
-                return Vec::new();
-            }
             let sentence = match (&old[..], &lines[..]) {
                 ([old], [new]) => format!("{} is {}, before {}", quoted(name), shortened(new), shortened(old)),
                 _ => format!("{} has changed{}", quoted(name), describe_first_change(old, lines)),
@@ -201,7 +196,7 @@ fn commands(before: &Command, now: &Command, context: &str) -> Vec<Change> {
     }
 
     let is_action = matches!(command_line::effect(&now.line), Effect::Changes | Effect::Cordons);
-    let (rank, sentence) = if let Some(sentence) = changed_exit(before, now) {
+    let (rank, sentence) = if let Some(sentence) = changed_exit(&now.line, before.exit, now.exit) {
         lines.extend(changed_lines(&[exit(before)], &[exit(now)]));
         // These fail because of the pods that they use.
         let is_cause = is_action && !matches!(command_line::verb(&now.line), "exec" | "run" | "");
@@ -222,7 +217,7 @@ fn commands(before: &Command, now: &Command, context: &str) -> Vec<Change> {
 fn exit(command: &Command) -> String {
     match command.exit {
         Exit::Code(code) => format!("exit {code}"),
-        Exit::Running | Exit::Unknown => "still running".to_owned(),
+        Exit::Running => "still running".to_owned(),
     }
 }
 

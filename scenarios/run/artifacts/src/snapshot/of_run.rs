@@ -1,6 +1,5 @@
 //! Divides a run into steps, and fills them with its commands, values and outcome.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
@@ -13,26 +12,24 @@ use wavetank_reports::account::Nanos;
 use super::command_line::{self, Effect};
 use super::masks::{self, Masks, hide};
 use super::outcome::Outcome;
-use super::step::{Entry, Original, Step};
-use super::version_3::OldMasks;
-use super::{Command, Exit, output};
+use super::output;
+use super::step::{Command, Entry, Exit, Original, Step};
 
 /// The tag or digest in `kubectl set image`.
 static TAG: LazyLock<Regex> = LazyLock::new(|| masks::compile(r#"=(?:\S*/)?[^\s/:@]+[:@]([^\s/'"]+)"#));
 
-pub(super) fn steps(run: &Run, options: &Options) -> Vec<Step> {
-    let mut steps = divide(run, options, &run.outline.attempts);
-    if !run.outline.attempts.is_empty()
-        && let Some(last) = steps.last_mut()
-    {
-        last.with_all_attempts = Some(divide(run, options, &BTreeMap::new()));
-    }
-    steps
-}
+/// Given a command and its output, returns the lines to keep with marks around their generated values.
+pub(super) type MarkOutput = fn(&str, &str, &Masks<'_>) -> Vec<String>;
 
-fn divide(run: &Run, options: &Options, attempts: &BTreeMap<usize, Attempted>) -> Vec<Step> {
+/// Of the commands in `attempts`, only those of a wait's last attempt are kept.
+pub(super) fn steps(
+    run: &Run,
+    options: &Options,
+    attempts: &BTreeMap<usize, Attempted>,
+    mark_output: MarkOutput,
+) -> Vec<Step> {
     let account = run.session.as_ref().map(Session::account).unwrap_or_default();
-    let origins = Origins::of(run, options, account.nodes.keys());
+    let origins = Origins::of(run, options, account.nodes.keys(), mark_output);
 
     let mut division = Division { steps: vec![Step::default()], starts: vec![0], ..Division::default() };
     for part in &run.outline.parts {
@@ -66,6 +63,12 @@ fn divide(run: &Run, options: &Options, attempts: &BTreeMap<usize, Attempted>) -
         }
     }
     steps
+}
+
+/// The text of the script with its modules and settings.
+pub(super) fn join_sources(run: &Run, options: &Options) -> String {
+    let settings = options.settings.iter().map(|(_, value)| format!("\"{value}\""));
+    Vec::from_iter(run.outline.sources.iter().cloned().chain(settings)).join("\n")
 }
 
 pub(super) fn effect(entry: &Entry) -> Effect {
@@ -128,7 +131,7 @@ struct Origins<'a> {
     /// With its modules and settings.
     script: String,
     masks: Masks<'a>,
-    old_masks: OnceCell<OldMasks>,
+    mark_output: MarkOutput,
     /// The nodes that the script does not name.
     unnamed_nodes: BTreeSet<String>,
     /// The workloads that it names, as `deployment/web`.
@@ -136,9 +139,13 @@ struct Origins<'a> {
 }
 
 impl<'a> Origins<'a> {
-    fn of<'b>(run: &'a Run, options: &Options, nodes: impl Iterator<Item = &'b String>) -> Self {
-        let settings = options.settings.iter().map(|(_, value)| format!("\"{value}\""));
-        let script = Vec::from_iter(run.outline.sources.iter().cloned().chain(settings)).join("\n");
+    fn of<'b>(
+        run: &'a Run,
+        options: &Options,
+        nodes: impl Iterator<Item = &'b String>,
+        mark_output: MarkOutput,
+    ) -> Self {
+        let script = join_sources(run, options);
         let masks = Masks::of(run, &script);
 
         let code = script.lines().filter(|line| !line.trim_start().starts_with("//"));
@@ -146,20 +153,7 @@ impl<'a> Origins<'a> {
         let unnamed_nodes = nodes.filter(|node| !named.contains(node.as_str())).cloned().collect();
         let words = script.split(|c| c != '/' && ends_name(c));
         let named_workloads = words.filter(|word| command_line::is_workload(word)).map(str::to_owned).collect();
-        Origins { script, masks, old_masks: OnceCell::new(), unnamed_nodes, named_workloads }
-    }
-
-    /// The masks of version 3, if `text` is long enough to have had a digest there.
-    fn find_old_masks(&self, run: &Run, text: &str) -> Option<&OldMasks> {
-        text.lines().nth(output::MAX_LINES)?;
-        Some(self.old_masks.get_or_init(|| {
-            let mut old_masks = OldMasks::default();
-            old_masks.add_source(&self.script);
-            for text in run.outline.inputs.iter().filter_map(|path| masks::read_input(run, path)) {
-                old_masks.add_source(&text);
-            }
-            old_masks
-        }))
+        Origins { script, masks, mark_output, unnamed_nodes, named_workloads }
     }
 
     /// The line of a command and its workload, if the script has looked that up.
@@ -179,8 +173,7 @@ impl<'a> Origins<'a> {
         let value = |name: &str, text: &str| {
             let lines = text.lines().map(|line| self.masks.mark_with_times(&output::plain(line))).collect();
             let title = self.masks.mark(&one_line(name));
-            let old_digest = self.find_old_masks(run, text).and_then(|masks| masks.digest_value(text));
-            let original = Original { title, lines, old_digest, ..Original::default() };
+            let original = Original { title, lines, ..Original::default() };
             (Entry::Value { name: hide(&original.title), lines: output::limited(original.hide_lines()) }, original)
         };
 
@@ -213,12 +206,10 @@ impl<'a> Origins<'a> {
                 |tag: &str| [format!(":{tag}"), format!("\"{tag}\"")].iter().any(|it| self.script.contains(it));
             title = masks::mark_groups(&TAG, &title, &is_in_script);
         }
-        let marked = output::mark(line, &typed.output, &self.masks);
+        let marked = (self.mark_output)(line, &typed.output, &self.masks);
         let lines = marked.iter().map(|printed| self.without_nodes(printed.trim_end(), line)).collect();
         let is_read = run.outline.read_commands.contains(&index);
-        let old_masks = self.find_old_masks(run, &typed.output);
-        let old_digest = old_masks.and_then(|masks| masks.digest_output(line, &typed.output));
-        let original = Original { title, lines, command: Some(index), is_read, old_digest };
+        let original = Original { title, lines, command: Some(index), is_read };
 
         let command = Command {
             line: hide(&original.title),

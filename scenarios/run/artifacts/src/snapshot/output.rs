@@ -12,7 +12,7 @@ use sha2::{Digest, Sha256};
 use super::braces;
 use super::columns::{Reader, counted, follows};
 use super::command_line::{self, Effect};
-use super::masks::{Masks, VALUE, compile};
+use super::masks::{Masks, VALUE, compile, mark_groups};
 
 /// Of further lines only a digest is kept.
 pub(super) const MAX_LINES: usize = 300;
@@ -31,15 +31,21 @@ static CONFIRMATION: LazyLock<Regex> = LazyLock::new(|| {
 static PROGRESS: LazyLock<Regex> = LazyLock::new(|| {
     compile(concat!(
         r"^(?:[Ww]aiting for .*\.\.\.$|evicting pod |pod/[^ ]+ evicted|error when evicting .*will retry after",
-        "|There are pending (?:pods|nodes) |Warning: (?:ignoring DaemonSet|deleting Pods)",
-        // kubectl's advice on how it is used says nothing about the cluster, and a line of its log has a process ID.
-        "|Warning: (?:resource [^ ]+ was previously managed with|key [^ ]+ transferred to) ",
-        r"|W[0-9]{4} [0-9:.]+ +[0-9]+ [a-z]+\.go:[0-9]+\] )"
+        "|There are pending (?:pods|nodes) |Warning: (?:ignoring DaemonSet|deleting Pods))"
     ))
 });
 
+/// The day, the time and the process ID with which klog begins a line, as in kubectl's warning about a deprecated flag.
+static LOG_HEADER: LazyLock<Regex> =
+    LazyLock::new(|| compile(r"[IWEF]([0-9]{4} [0-9:]{8}\.[0-9]{6} +[0-9]+) [a-z_]+\.go:[0-9]+\]"));
+
 /// The lines to keep of the output of `command`, with marks around their generated values.
 pub(super) fn mark(command: &str, output: &str, masks: &Masks<'_>) -> Vec<String> {
+    mark_recorded(command, output, masks).iter().map(|line| mark_groups(&LOG_HEADER, line, &|_| false)).collect()
+}
+
+/// The lines to keep, with marks around the values that `masks` knows.
+pub(super) fn mark_recorded(command: &str, output: &str, masks: &Masks<'_>) -> Vec<String> {
     let has_counters = command_line::prints_counters(command);
     let mut reader = Reader::new(command_line::verb(command) == "top", &str::to_owned);
     select(command, output, &VALUE.to_string(), &mut |line| {
@@ -53,9 +59,10 @@ pub(super) fn select(command: &str, output: &str, restarts: &str, mask: &mut dyn
     let verb = command_line::verb(command);
     let is_table = matches!(verb, "get" | "events") && !command_line::has_format(command);
     let confirms = command_line::effect(command) != Effect::Reads;
+    let prints_any_text = command_line::prints_any_text(command);
 
     let mut lines = Vec::new();
-    for line in output.lines().filter(|line| matches!(verb, "logs" | "exec" | "get") || !PROGRESS.is_match(line)) {
+    for line in output.lines().filter(|line| prints_any_text || !PROGRESS.is_match(line)) {
         lines.extend(match mask(&plain(line)) {
             line if verb == "drain" => of_drain(&line),
             line if confirms && confirmed(&line).is_some() => Some(confirmation(&line)),

@@ -23,75 +23,86 @@ pub(super) struct Patterns<'a> {
     lines: BTreeSet<&'a str>,
     /// The stored lines that have a wildcard, the most exact line first.
     wildcards: Vec<&'a str>,
-    /// Version 3 has masked by shape, so one `…` may cover a written word together with a generated one.
-    is_of_version_3: bool,
 }
 
+/// Where a wildcard may end, given the word at which it begins and the next generated value.
+pub(super) type Reach = fn(&Range<usize>, &Range<usize>) -> usize;
+
 impl<'a> Patterns<'a> {
-    pub fn new(lines: impl IntoIterator<Item = &'a str>, is_of_version_3: bool) -> Self {
+    pub fn new(lines: impl IntoIterator<Item = &'a str>) -> Self {
         let lines = BTreeSet::from_iter(lines);
         let mut wildcards = Vec::from_iter(lines.iter().copied().filter(|line| WILDCARD.is_match(line)));
         wildcards.sort_by_key(|line| Reverse(line.len()));
-        Patterns { lines, wildcards, is_of_version_3 }
+        Patterns { lines, wildcards }
     }
 
     /// The stored line that matches a marked line; else that line as a new snapshot would store it.
     pub fn reword(&self, marked: &str) -> String {
         let hidden = hide(marked);
-        // Version 3 has masked only a part of some values, such as the time of day in the output of `date`.
-        let may_be_partly_masked = self.is_of_version_3 && hidden == "…";
-        if self.lines.contains(hidden.as_str()) && !may_be_partly_masked {
+        if self.contains(&hidden) {
             return hidden;
         }
+        self.find(marked, reach_one_value).unwrap_or(hidden)
+    }
+
+    pub fn contains(&self, line: &str) -> bool {
+        self.lines.contains(line)
+    }
+
+    /// The most exact stored line that matches the values of a marked line.
+    pub fn find(&self, marked: &str, reach: Reach) -> Option<String> {
         let (text, places) = unmark(marked);
-        if self.lines.contains(text.as_str()) {
-            return text;
+        if self.contains(&text) {
+            return Some(text);
         }
-        let found = self.wildcards.iter().find(|pattern| self.matches(pattern, &text, &places));
-        found.map_or(hidden, |pattern| (*pattern).to_owned())
+        let found = self.wildcards.iter().find(|pattern| matches(pattern, &text, &places, reach));
+        found.map(|pattern| (*pattern).to_owned())
     }
+}
 
-    /// Follows all ways to match at once. They are few, because a wildcard ends within one value.
-    fn matches(&self, pattern: &str, text: &str, places: &[Range<usize>]) -> bool {
-        let mut ends = BTreeSet::from([0]);
-        let mut done = 0;
-        for wildcard in WILDCARD.captures_iter(pattern) {
-            let whole = wildcard.get(0).expect("group 0 is the match");
-            let literal = &pattern[done..whole.start()];
-            done = whole.end();
+/// Follows all ways to match at once. They are few, because a wildcard ends within one value.
+fn matches(pattern: &str, text: &str, places: &[Range<usize>], reach: Reach) -> bool {
+    let mut ends = BTreeSet::from([0]);
+    let mut done = 0;
+    for wildcard in WILDCARD.captures_iter(pattern) {
+        let whole = wildcard.get(0).expect("group 0 is the match");
+        let literal = &pattern[done..whole.start()];
+        done = whole.end();
 
-            let stored_time = wildcard.get(1).and_then(|time| read_time(time.as_str()));
-            let mut next = BTreeSet::new();
-            for start in ends.iter().filter(|end| text[**end..].starts_with(literal)).map(|end| end + literal.len()) {
-                let value = &text[start..self.find_end(text, places, start)];
-                match stored_time {
-                    Some(stored) => {
-                        let word = value.trim_end_matches(['.', ':']);
-                        if read_time(word).is_some_and(|time| compare_times(time, stored).is_eq()) {
-                            next.insert(start + word.len());
-                        }
+        let stored_time = wildcard.get(1).and_then(|time| read_time(time.as_str()));
+        let mut next = BTreeSet::new();
+        for start in ends.iter().filter(|end| text[**end..].starts_with(literal)).map(|end| end + literal.len()) {
+            let value = &text[start..find_end(text, places, start, reach)];
+            match stored_time {
+                Some(stored) => {
+                    let word = value.trim_end_matches(['.', ':']);
+                    if read_time(word).is_some_and(|time| compare_times(time, stored).is_eq()) {
+                        next.insert(start + word.len());
                     }
-                    None => next.extend(value.char_indices().map(|(at, letter)| start + at + letter.len_utf8())),
                 }
+                None => next.extend(value.char_indices().map(|(at, letter)| start + at + letter.len_utf8())),
             }
-            if next.is_empty() {
-                return false;
-            }
-            ends = next;
         }
-        ends.iter().any(|end| text[*end..] == pattern[done..])
+        if next.is_empty() {
+            return false;
+        }
+        ends = next;
     }
+    ends.iter().any(|end| text[*end..] == pattern[done..])
+}
 
-    /// Where the value that begins at `start` ends at the latest.
-    fn find_end(&self, text: &str, places: &[Range<usize>], start: usize) -> usize {
-        let end_of_word = start + VALUE.find(&text[start..]).map_or(0, |word| word.len());
-        match places.get(places.partition_point(|place| place.end <= start)) {
-            Some(place) if self.is_of_version_3 && place.start <= end_of_word => place.end.max(end_of_word),
-            Some(place) if place.start <= start => place.end,
-            Some(place) => end_of_word.min(place.start),
-            None => end_of_word,
-        }
+/// Where the value that begins at `start` ends at the latest.
+fn find_end(text: &str, places: &[Range<usize>], start: usize, reach: Reach) -> usize {
+    let word = start..start + VALUE.find(&text[start..]).map_or(0, |word| word.len());
+    match places.get(places.partition_point(|place| place.end <= start)) {
+        Some(generated) => reach(&word, generated),
+        None => word.end,
     }
+}
+
+/// A wildcard matches either a generated value or a written word, but not both.
+fn reach_one_value(word: &Range<usize>, generated: &Range<usize>) -> usize {
+    if generated.start <= word.start { generated.end } else { word.end.min(generated.start) }
 }
 
 #[cfg(test)]
@@ -111,7 +122,7 @@ mod tests {
             ("after ≈25s.", "after 31.5.", true),
             ("after ≈25s.", "after 1m2.5s.", false),
         ] {
-            assert_eq!(Patterns::new([pattern], false).reword(text) == pattern, matches, "{pattern} and {text}");
+            assert_eq!(Patterns::new([pattern]).reword(text) == pattern, matches, "{pattern} and {text}");
         }
     }
 }

@@ -2,7 +2,8 @@
 
 use similar::{ChangeTag, TextDiff};
 
-use super::{Command, Exit, Made};
+use super::Made;
+use super::step::Exit;
 
 /// Limits on sentences and on lines of the diff.
 const FACTS: usize = 12;
@@ -76,7 +77,7 @@ pub(super) fn made(before: &Made, now: &Made) -> Vec<String> {
         true => "no --set".to_owned(),
         false => format!("--set {}", settings.join(" --set ")),
     };
-    report("", before.settings.as_ref().map(list), now.settings.as_ref().map(list));
+    report("", Some(list(&before.settings)), Some(list(&now.settings)));
     out
 }
 
@@ -85,11 +86,10 @@ pub(super) fn quoted(line: &str) -> String {
     format!("`{}`", cut(line.lines().next().unwrap_or_default(), QUOTED))
 }
 
-pub(super) fn changed_exit(before: &Command, now: &Command) -> Option<String> {
-    let name = quoted(&now.line);
-    match (before.exit, now.exit) {
+pub(super) fn changed_exit(command: &str, before: Exit, now: Exit) -> Option<String> {
+    let name = quoted(command);
+    match (before, now) {
         (was, is) if was == is => None,
-        (Exit::Unknown, _) | (_, Exit::Unknown) => None,
         (Exit::Code(was), Exit::Code(is)) => Some(format!("{name} exited with {is}, before with {was}")),
         (_, Exit::Running) => Some(format!("{name} was still running at the end, unlike before")),
         (_, Exit::Code(is)) => Some(format!("{name} exited with {is}, before it was still running at the end")),
@@ -110,7 +110,7 @@ pub(super) fn changed_lines<T: AsRef<str>>(before: &[T], now: &[T]) -> Vec<Strin
 
 /// The error in the output of a failed command, as one line, without warnings and the patch that `apply` repeats.
 pub(super) fn error_of<'a>(lines: impl Iterator<Item = &'a str>) -> Option<String> {
-    let noise = ["Warning: ", "{\"", "to:", "Resource: ", "Name: "];
+    let noise = ["Warning: ", "W… ", "{\"", "to:", "Resource: ", "Name: "];
     let lines = Vec::from_iter(lines.filter(|line| !line.is_empty() && !noise.iter().any(|it| line.starts_with(it))));
     (!lines.is_empty()).then(|| lines.join(" "))
 }

@@ -7,30 +7,54 @@ use std::collections::BTreeSet;
 use super::compare::{paired, title};
 use super::output::{self, NO_OUTPUT};
 use super::patterns::Patterns;
-use super::step::{Entry, Original, Step};
-use super::{Command, braces, columns};
+use super::step::{Command, Entry, Original, Step};
+use super::{braces, columns};
+
+/// How the masks of a stored snapshot match the values of a run.
+pub(super) trait Matching {
+    /// The stored line that matches a marked line; else that line as a new snapshot would store it.
+    fn reword(&self, patterns: &Patterns<'_>, marked: &str) -> String;
+
+    /// The last line that the stored snapshot must have of a long output. `own` is that output in a new snapshot.
+    fn find_digest(&self, original: &Original, own: &[String]) -> Option<String>;
+}
+
+/// Each `…` stands for one value.
+pub(super) struct ByValue;
+
+impl Matching for ByValue {
+    fn reword(&self, patterns: &Patterns<'_>, marked: &str) -> String {
+        patterns.reword(marked)
+    }
+
+    fn find_digest(&self, _: &Original, own: &[String]) -> Option<String> {
+        own.last().cloned()
+    }
+}
+
+/// The index of a step, and that of an entry in it.
+type Place = (usize, usize);
 
 /// The steps of the run in the form in which they are compared. They have an output only where the stored step has one.
-pub(super) fn reword(before: &[Step], now: &[Step]) -> Vec<Step> {
-    let is_old = before.iter().any(|step| step.is_of_version_3);
+pub(super) fn reword(before: &[Step], now: &[Step], matching: &dyn Matching) -> Vec<Step> {
     let mut steps = now.to_vec();
-    reword_titles(before, &mut steps, is_old);
-    reword_facts(before, &mut steps, is_old);
+    reword_titles(before, &mut steps, matching);
+    reword_facts(before, &mut steps, matching);
 
-    for (stored, (step, index)) in pair_entries(before, &steps) {
+    for ((stored_step, stored_index), (step, index)) in pair_entries(before, &steps) {
         let Step { entries, originals, .. } = &mut steps[step];
         let original = &originals[&index];
-        match (stored, &mut entries[index]) {
-            (Entry::Command(stored), Entry::Command(command)) if !original.is_read || has_output(stored, is_old) => {
+        match (&before[stored_step].entries[stored_index], &mut entries[index]) {
+            (Entry::Command(stored), Entry::Command(command)) if !original.is_read || !stored.output.is_empty() => {
                 let line = command.line.clone();
                 let reduce = |lines| output::reduce(&line, lines);
-                command.output = reword_lines(&stored.output, original, is_old, &reduce);
+                command.output = reword_lines(&stored.output, original, matching, &reduce);
                 if command.output.is_empty() && stored.output == [NO_OUTPUT] {
                     command.output.clone_from(&stored.output);
                 }
             }
             (Entry::Value { lines: stored, .. }, Entry::Value { lines, .. }) => {
-                *lines = reword_lines(stored, original, is_old, &output::limited);
+                *lines = reword_lines(stored, original, matching, &output::limited);
             }
             _ => {}
         }
@@ -39,30 +63,18 @@ pub(super) fn reword(before: &[Step], now: &[Step]) -> Vec<Step> {
 }
 
 /// Adds the outputs that the script reads, where the stored steps have them.
-pub(super) fn keep_outputs(before: &[Step], now: &mut [Step]) {
-    let is_old = before.iter().any(|step| step.is_of_version_3);
+pub(super) fn keep_outputs(before: &[Step], now: &mut [Step], matching: &dyn Matching) {
     let mut steps = now.to_vec();
-    reword_titles(before, &mut steps, is_old);
-    for (stored, (step, index)) in pair_entries(before, &steps) {
-        if matches!(stored, Entry::Command(stored) if has_output(stored, is_old)) {
+    reword_titles(before, &mut steps, matching);
+    for ((stored_step, stored_index), (step, index)) in pair_entries(before, &steps) {
+        if matches!(&before[stored_step].entries[stored_index], Entry::Command(stored) if !stored.output.is_empty()) {
             keep_output(&mut now[step], index);
         }
     }
 }
 
-/// Like `keep_outputs`, for versions 1 and 2, whose commands have other masks. `before` and `commands` are in that
-/// form.
-pub(super) fn keep_outputs_of_commands(before: &[Command], commands: &[Command], now: &mut [Step]) {
-    let stored = BTreeSet::from_iter(before.iter().map(|command| &command.line));
-    for step in now {
-        let is_stored = |original: &Original| original.command.is_some_and(|it| stored.contains(&commands[it].line));
-        for index in Vec::from_iter(step.originals.keys().copied().filter(|index| is_stored(&step.originals[index]))) {
-            keep_output(step, index);
-        }
-    }
-}
-
-fn keep_output(step: &mut Step, index: usize) {
+/// Adds the output of the entry at `index`, if it is a command whose output the script reads.
+pub(super) fn keep_output(step: &mut Step, index: usize) {
     let original = &step.originals[&index];
     if original.is_read
         && let Entry::Command(command) = &mut step.entries[index]
@@ -74,21 +86,16 @@ fn keep_output(step: &mut Step, index: usize) {
     }
 }
 
-/// Version 3 has stored every output.
-fn has_output(stored: &Command, is_old: bool) -> bool {
-    is_old || !stored.output.is_empty()
-}
-
-fn reword_titles(before: &[Step], now: &mut [Step], is_old: bool) {
+fn reword_titles(before: &[Step], now: &mut [Step], matching: &dyn Matching) {
     let titles = Vec::from_iter(before.iter().flat_map(|step| &step.entries).map(title));
-    let patterns = Patterns::new(titles.iter().map(String::as_str), is_old);
+    let patterns = Patterns::new(titles.iter().map(String::as_str));
     for step in now {
         for (index, original) in &step.originals {
             let (Entry::Command(Command { line: text, .. })
             | Entry::Value { name: text, .. }
             | Entry::Action(text)
             | Entry::Mark(text)) = &mut step.entries[*index];
-            let own = std::mem::replace(text, patterns.reword(&original.title));
+            let own = std::mem::replace(text, matching.reword(&patterns, &original.title));
             if let Some(workload) = step.looked_up.get(&own).cloned() {
                 step.looked_up.insert(text.clone(), workload);
             }
@@ -96,18 +103,18 @@ fn reword_titles(before: &[Step], now: &mut [Step], is_old: bool) {
     }
 }
 
-fn reword_facts(before: &[Step], now: &mut [Step], is_old: bool) {
+fn reword_facts(before: &[Step], now: &mut [Step], matching: &dyn Matching) {
     let stored = before.iter().flat_map(|step| &step.facts);
-    let subjects = Patterns::new(stored.clone().map(|fact| fact.subject.as_str()), is_old);
-    let texts = Patterns::new(stored.map(|fact| fact.text.as_str()), is_old);
+    let subjects = Patterns::new(stored.clone().map(|fact| fact.subject.as_str()));
+    let texts = Patterns::new(stored.map(|fact| fact.text.as_str()));
     for fact in now.iter_mut().flat_map(|step| &mut step.facts) {
-        fact.subject = subjects.reword(&fact.marked_subject);
-        fact.text = texts.reword(&fact.marked_text);
+        fact.subject = matching.reword(&subjects, &fact.marked_subject);
+        fact.text = matching.reword(&texts, &fact.marked_text);
     }
 }
 
-/// The stored commands and values, each with the step and the index of the same one in the run.
-fn pair_entries<'a>(before: &'a [Step], now: &[Step]) -> Vec<(&'a Entry, (usize, usize))> {
+/// The places of the stored commands and values, each with the place of the same one in the run.
+pub(super) fn pair_entries(before: &[Step], now: &[Step]) -> Vec<(Place, Place)> {
     let list = |steps: &[Step]| {
         let mut entries = Vec::new();
         for (number, step) in steps.iter().enumerate() {
@@ -119,10 +126,10 @@ fn pair_entries<'a>(before: &'a [Step], now: &[Step]) -> Vec<(&'a Entry, (usize,
 
     let mut pairs = Vec::new();
     for (old, new) in paired(&list(before), &list(now), |(title, _)| title.clone()) {
-        if let Some(((old_title, (step, index)), (new_title, place))) = old.zip(new)
+        if let Some(((old_title, stored_place), (new_title, place))) = old.zip(new)
             && old_title == new_title
         {
-            pairs.push((&before[*step].entries[*index], *place));
+            pairs.push((*stored_place, *place));
         }
     }
     pairs
@@ -132,7 +139,7 @@ fn pair_entries<'a>(before: &'a [Step], now: &[Step]) -> Vec<(&'a Entry, (usize,
 fn reword_lines(
     stored: &[String],
     original: &Original,
-    is_old: bool,
+    matching: &dyn Matching,
     reduce: &dyn Fn(Vec<String>) -> Vec<String>,
 ) -> Vec<String> {
     let hidden = original.hide_lines();
@@ -141,13 +148,12 @@ fn reword_lines(
         return own;
     }
 
-    // A digest cannot be matched as a pattern, so use the digest that was computed with the masks of the stored
-    // version.
-    let digest = if is_old { original.old_digest.as_ref() } else { own.last() };
+    // A digest cannot be matched as a pattern, so it is computed without the stored lines.
+    let digest = matching.find_digest(original, &own);
     let reword_with = |patterns: &[String]| {
-        let patterns = Patterns::new(patterns.iter().map(String::as_str), is_old);
-        let mut lines = reduce(original.lines.iter().map(|line| patterns.reword(line)).collect());
-        if let Some((last, digest)) = lines.last_mut().zip(digest)
+        let patterns = Patterns::new(patterns.iter().map(String::as_str));
+        let mut lines = reduce(original.lines.iter().map(|line| matching.reword(&patterns, line)).collect());
+        if let Some((last, digest)) = lines.last_mut().zip(digest.as_ref())
             && output::is_digest(last)
         {
             last.clone_from(digest);

@@ -2,28 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use super::Command;
 use super::masks::hide;
 use super::times::Times;
 
 /// Actions without a pause between them, and all that follows until the next action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Step {
-    pub(super) entries: Vec<Entry>,
-    pub(super) facts: Vec<Fact>,
+pub(super) struct Step {
+    pub entries: Vec<Entry>,
+    pub facts: Vec<Fact>,
     /// The command lines for a workload that the script does not name, each with that workload. This field and the
     /// following ones are not stored.
-    pub(super) looked_up: BTreeMap<String, String>,
+    pub looked_up: BTreeMap<String, String>,
     /// In a run: what the entries were made from, by their indexes. Marks have none.
-    pub(super) originals: BTreeMap<usize, Original>,
-    /// Whether the step was read from a file of version 3.
-    pub(super) is_of_version_3: bool,
+    pub originals: BTreeMap<usize, Original>,
     /// Whether a trial of the script's own hides its commands.
-    pub(super) has_own_trial: bool,
+    pub has_own_trial: bool,
     /// In the last step: the Services of the run, each with the workloads that it selects.
-    pub(super) services: Vec<(String, Vec<String>)>,
-    /// In the last step of a run that polls: all steps as older versions have stored them, with every attempt.
-    pub(super) with_all_attempts: Option<Vec<Step>>,
+    pub services: Vec<(String, Vec<String>)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +35,24 @@ pub(super) enum Entry {
     },
 }
 
+/// A command and its results.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Command {
+    /// The command line with generated names masked; a here-document follows on further lines.
+    pub line: String,
+    pub exit: Exit,
+    /// The lines of its output that are kept.
+    pub output: Vec<String>,
+}
+
+/// How a command ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Exit {
+    Code(i32),
+    /// It was still running at the end of the script.
+    Running,
+}
+
 /// The texts of an entry with [marks](super::masks) around their generated values.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Original {
@@ -49,8 +62,6 @@ pub(super) struct Original {
     pub command: Option<usize>,
     /// Whether it is a command whose output the script reads. Its entry then has no output.
     pub is_read: bool,
-    /// Of a long output: its last line in version 3.
-    pub old_digest: Option<String>,
 }
 
 /// One line of an outcome.
@@ -61,7 +72,7 @@ pub(super) struct Fact {
     pub text: String,
     /// The number of pods on drained or lost nodes, if the text depends on it. It is a matter of placement.
     pub displaced: usize,
-    /// `None` if the line has no trouble that could have a time, or if its file has a format without times.
+    /// `None` if the line has no trouble that could have a time.
     pub times: Option<Times>,
     /// This field and the following ones are not stored.
     pub severity: Severity,
@@ -100,7 +111,7 @@ pub(super) enum Severity {
 }
 
 impl Step {
-    pub(super) fn commands(&self) -> impl Iterator<Item = &Command> {
+    pub fn commands(&self) -> impl Iterator<Item = &Command> {
         self.entries.iter().filter_map(|entry| match entry {
             Entry::Command(command) => Some(command),
             _ => None,
@@ -125,12 +136,12 @@ impl Fact {
         Fact { subject: subject.to_string(), text: text.into(), ..Fact::default() }
     }
 
-    pub fn parse(line: &str, has_times: bool) -> Option<Self> {
+    pub fn parse(line: &str) -> Option<Self> {
         let (subject, text) = line.split_once(": ")?;
         let note = text.strip_suffix(" displaced]").and_then(|text| text.rsplit_once(" ["));
         let (text, displaced) = note.and_then(|(text, count)| Some((text, count.parse().ok()?))).unwrap_or((text, 0));
         let (text, times) = Times::split_off(text);
-        Some(Fact { displaced, times: has_times.then_some(times), ..Fact::new(subject, text) })
+        Some(Fact { displaced, times: Some(times), ..Fact::new(subject, text) })
     }
 
     pub fn line(&self) -> String {

@@ -2,11 +2,13 @@
 //!
 //! The first word of a line says what it is; outputs are indented. A blank line ends a step.
 
-use super::step::{Entry, Fact, Step};
-use super::{Command, Exit, Made, VERSION, braces};
+use super::step::{Command, Entry, Exit, Fact, Step};
+use super::{Made, Snapshot, braces};
 
 pub(super) const HEAD: &str = "wavetank snapshot ";
-const FIRST_WITH_TIMES: u32 = 4;
+/// Follows `HEAD` in the first line. If stored files would fail under a changed rule, raise it, and keep the former
+/// rule in `older`.
+pub(super) const VERSION: &str = "5";
 const RUNNING: &str = "still running";
 
 #[derive(Debug, thiserror::Error)]
@@ -17,16 +19,14 @@ pub(super) enum ReadError {
     UnknownVersion(String),
     #[error("line {number} is no part of a snapshot: {line}")]
     UnknownLine { number: usize, line: String },
-    #[error("{0}")]
-    Version2(String),
 }
 
-pub(super) fn write(made: &Made, steps: &[Step]) -> String {
+pub(super) fn write(Snapshot { made, steps }: &Snapshot) -> String {
     let mut head = format!("{HEAD}{VERSION}\n");
     if let Some((seed, profile)) = made.seed.zip(made.profile.as_ref()) {
         head += &format!("seed {seed}, profile {profile}\n");
     }
-    head.extend(made.settings.iter().flatten().map(|setting| format!("set {}\n", setting.trim_end())));
+    head.extend(made.settings.iter().map(|setting| format!("set {}\n", setting.trim_end())));
 
     Vec::from_iter([head].into_iter().chain(steps.iter().map(of_step))).join("\n")
 }
@@ -52,9 +52,9 @@ fn of_entry(entry: &Entry) -> Vec<String> {
     title.lines().map(str::to_owned).chain(lines.iter().map(|line| format!("  {line}"))).chain(exit).collect()
 }
 
-/// Parses a text of version 3 or later.
-pub(super) fn read(text: &str, version: u32) -> Result<(Made, Vec<Step>), ReadError> {
-    let mut made = Made { settings: Some(Vec::new()), ..Made::default() };
+/// Parses the lines after the first.
+pub(super) fn read(text: &str) -> Result<Snapshot, ReadError> {
+    let mut made = Made::default();
     let mut steps: Vec<Step> = Vec::new();
     let mut blanks = 0;
     for (number, line) in (1..).zip(text.lines().map(str::trim_end)).skip(1) {
@@ -63,22 +63,22 @@ pub(super) fn read(text: &str, version: u32) -> Result<(Made, Vec<Step>), ReadEr
             continue;
         }
         if blanks > 0 && !line.starts_with("  ") {
-            steps.push(Step { is_of_version_3: version == 3, ..Step::default() });
+            steps.push(Step::default());
         }
 
         let read = match steps.last_mut() {
-            Some(step) => read_line(line, blanks, version, step),
+            Some(step) => read_line(line, blanks, step),
             None => read_head(line, &mut made),
         };
         read.ok_or_else(|| ReadError::UnknownLine { number, line: line.to_owned() })?;
         blanks = 0;
     }
-    Ok((made, steps))
+    Ok(Snapshot { made, steps })
 }
 
-fn read_head(line: &str, made: &mut Made) -> Option<()> {
+pub(super) fn read_head(line: &str, made: &mut Made) -> Option<()> {
     if let Some(setting) = line.strip_prefix("set ") {
-        made.settings.get_or_insert_default().push(setting.to_owned());
+        made.settings.push(setting.to_owned());
     } else {
         let (seed, profile) = line.strip_prefix("seed ")?.split_once(", profile ")?;
         made.seed = seed.parse().ok();
@@ -88,7 +88,7 @@ fn read_head(line: &str, made: &mut Made) -> Option<()> {
 }
 
 /// `blanks` is the number of blank lines before it.
-fn read_line(line: &str, blanks: usize, version: u32, step: &mut Step) -> Option<()> {
+fn read_line(line: &str, blanks: usize, step: &mut Step) -> Option<()> {
     let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
     let text = rest.to_owned();
     match (word, step.entries.last_mut()) {
@@ -98,7 +98,7 @@ fn read_line(line: &str, blanks: usize, version: u32, step: &mut Step) -> Option
         ("$", _) => step.entries.push(Entry::Command(Command { line: text, exit: Exit::Code(0), output: Vec::new() })),
         ("=>", _) => {
             for line in braces::unfold(rest) {
-                step.facts.push(Fact::parse(&line, version >= FIRST_WITH_TIMES)?);
+                step.facts.push(Fact::parse(&line)?);
             }
         }
         (">", Some(Entry::Command(command))) => command.line.extend(["\n", rest]),

@@ -1,14 +1,20 @@
 //! What happens to chosen objects, in the order of the writes, without times and nodes.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
+use regex::Regex;
 use wavetank_engine::World;
 use wavetank_engine::objects::pod::Phase;
 use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Kind, Object, json};
 
 use crate::target::ALL_NAMESPACES;
+
+/// The hash of a template, the minute of a CronJob's run, or the five random letters of `generateName`.
+static GENERATED_PART: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"-(?:[b-df-hj-np-tv-xz2-9]{7,10}|[0-9]{8}|[b-df-hj-np-tv-xz2-9]{5})\b").expect("the pattern is valid")
+});
 
 #[derive(Clone, Debug)]
 pub struct ChosenObjects {
@@ -73,7 +79,7 @@ impl ObjectTrace {
     fn name(&mut self, object: &Object) -> String {
         let meta = object.meta();
         let mut name = format!("{}/{}", object.kind().name().to_lowercase(), meta.name);
-        if super::mask::names(&meta.name) != *meta.name {
+        if GENERATED_PART.is_match(&meta.name) {
             self.generated += 1;
             name += &format!("#{}", self.generated);
         }

@@ -1,14 +1,12 @@
-//! Records the states of objects during a run.
+//! Follows the writes of objects during a run.
 //!
-//! It reads etcd's history between two events, as a watch would. It changes nothing in the run, and its memory grows
-//! with the number of objects, not with the length of the run, unless the script asks for a trace.
+//! It reads etcd's history between two events, as a watch would, and changes nothing in the run.
+
+use std::any::Any;
+use std::fmt::Debug;
 
 use wavetank_engine::World;
-use wavetank_engine::apiserver::change_note;
-use wavetank_engine::objects::{Key, Kind};
 
-use super::histories::{HistoryBuilder, ObjectHistories};
-use super::object_states::Seen;
 use super::object_trace::{ChosenObjects, ObjectTrace};
 use crate::duration::Nanos;
 
@@ -17,46 +15,53 @@ pub const SETTLING: Nanos = 40_000_000_000;
 
 #[derive(Clone, Debug)]
 pub struct Recorder {
-    histories: HistoryBuilder,
     traces: Vec<ObjectTrace>,
+    watcher: Option<Box<dyn Watcher>>,
     /// Last revision that was read.
     revision: u64,
-    /// One prefix for all kinds: written objects contain their kind, and a deletion is identified by its key.
-    prefix: [(Kind, String); 1],
+    has_script_ended: bool,
+}
+
+/// Lets the caller of a run see every write before a compaction can remove it from etcd's history.
+pub trait Watcher: Any + Debug + Send + Sync {
+    /// Reads what was written after `revision`.
+    fn look(&mut self, world: &World, revision: u64);
+
+    /// Only pending work follows.
+    fn script_ended(&mut self, world: &World);
+
+    /// For a copy of the session.
+    fn copy(&self) -> Box<dyn Watcher>;
+}
+
+/// Creates a watcher when the cluster is ready for the script.
+pub type StartWatcher = fn(&World) -> Box<dyn Watcher>;
+
+impl Clone for Box<dyn Watcher> {
+    fn clone(&self) -> Self {
+        self.copy()
+    }
 }
 
 impl Recorder {
+    pub(crate) fn new(world: &World, start_watcher: Option<StartWatcher>) -> Self {
+        let watcher = start_watcher.map(|start| start(world));
+        Recorder { traces: Vec::new(), watcher, revision: world.revision(), has_script_ended: false }
+    }
+
     /// Reads the changes of a new cluster from now on.
     pub(crate) fn go_on_in(&mut self, world: &World) {
         self.revision = world.revision();
     }
 
-    /// Starts recording. Existing objects have no history until they change.
-    pub fn new(world: &World) -> Self {
-        let prefix = [(Kind::Pod, "/registry/".to_owned())];
-        let mut recorder = Recorder { histories: HistoryBuilder::default(), traces: Vec::new(), revision: 0, prefix };
-        recorder.look(world);
-        recorder.histories.begin();
-        recorder
-    }
-
     /// Reads what was written since the last call.
-    pub fn look(&mut self, world: &World) {
+    pub(crate) fn look(&mut self, world: &World) {
         let revision = world.revision();
         if revision <= self.revision {
             return;
         }
-        for (_, Key { namespace, name }, object) in world.changes(self.revision, &self.prefix) {
-            let id = format!("{namespace}/{name}");
-            match object {
-                None => self.histories.deleted(&id, world.now()),
-                Some(object) => {
-                    let key = object.meta().key();
-                    let change = change_note(!self.histories.knows(&id), &Some(object.clone()), &object);
-                    let about = format!("{}/{}/{}", object.kind().name(), key.namespace, key.name);
-                    self.histories.written(&id, &about, &Seen::of(&change), world.now());
-                }
-            }
+        if let Some(watcher) = &mut self.watcher {
+            watcher.look(world, self.revision);
         }
         for trace in &mut self.traces {
             world.each_change(self.revision, &mut |path, object| trace.changed(path, object));
@@ -77,17 +82,19 @@ impl Recorder {
 
     /// Called at the end of the script. Pending work may still finish: whether it does so just before or just after the
     /// end is random. False if it was called before.
-    pub fn script_ended(&mut self, world: &World) -> bool {
-        self.histories.script_ended(world.now())
+    pub(crate) fn script_ended(&mut self, world: &World) -> bool {
+        if std::mem::replace(&mut self.has_script_ended, true) {
+            return false;
+        }
+        if let Some(watcher) = &mut self.watcher {
+            watcher.script_ended(world);
+        }
+        true
     }
 
-    /// Completes the histories of an old run, which stop at the end of its script.
-    pub fn complete(&self, old: &mut ObjectHistories) {
-        self.histories.complete(old);
-    }
-
-    /// The histories so far.
-    pub fn histories(&self) -> ObjectHistories {
-        self.histories.collected()
+    /// The run's watcher, if it has one of this type.
+    pub fn watcher<T: Watcher>(&self) -> Option<&T> {
+        let watcher: &dyn Any = self.watcher.as_deref()?;
+        watcher.downcast_ref()
     }
 }

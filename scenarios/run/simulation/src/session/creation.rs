@@ -157,7 +157,8 @@ impl Session {
         let start = CommonStart::new(files, spec, overrides, interrupt).map_err(|error| error.diagnostic())?;
         let seed = start.seed;
         let mut session = start.finish(seed).map_err(|error| error.diagnostic())?;
-        session.recorder = overrides.record_states.then(|| Box::new(Recorder::new(&session.world)));
+        session.recorder =
+            overrides.record_states.then(|| Box::new(Recorder::new(&session.world, overrides.start_watcher)));
         session.states = overrides.for_page.then(|| Box::new(States::new(&session.world, session.zero)));
         Ok(session)
     }

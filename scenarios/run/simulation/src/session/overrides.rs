@@ -7,6 +7,7 @@ use inputs::files::UserFiles;
 use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 
 use super::Start;
+use crate::history::StartWatcher;
 use crate::spec;
 
 /// Command-line options that override the script.
@@ -19,8 +20,10 @@ pub struct Overrides {
     pub date: Option<String>,
     /// Shuffles events of the same instant with this seed.
     pub shuffle_ties: Option<u64>,
-    /// Records the states of objects, for a snapshot.
+    /// Records what a snapshot needs.
     pub record_states: bool,
+    /// Has an effect only with `record_states`.
+    pub start_watcher: Option<StartWatcher>,
     /// Collects what the page of the run replays.
     pub for_page: bool,
     /// The script's folder, from which its manifests are read.

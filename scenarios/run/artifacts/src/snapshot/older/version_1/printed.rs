@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 
 use script::Run;
 use script::outline::Attempted;
-use simulation::history::mask;
 
 use super::{Typed, typed};
+use crate::snapshot::older::version_2::mask;
 
 /// Output of the commands in the new run, by command and by how often the same one was run before.
 pub(super) struct Printed {

@@ -85,11 +85,9 @@ impl HistoryBuilder {
         self.recent.push(object);
     }
 
-    /// Called at the end of the script; only pending work follows. False if it was called before.
-    pub fn script_ended(&mut self, at: Instant) -> bool {
-        let first = self.over.is_none();
-        self.over.get_or_insert(at);
-        first
+    /// Called at the end of the script; only pending work follows.
+    pub fn script_ended(&mut self, at: Instant) {
+        self.over = Some(at);
     }
 
     /// All histories so far.

@@ -10,8 +10,7 @@
 
 use std::collections::BTreeSet;
 
-use simulation::history::mask;
-
+use super::mask;
 use crate::snapshot::columns::{Reader, counted, follows};
 
 /// Limit on the lines of an output.

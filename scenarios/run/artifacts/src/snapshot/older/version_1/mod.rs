@@ -15,18 +15,21 @@ use printed::Printed;
 use regex::Regex;
 use script::{Run, words};
 use serde_json::Value;
-use simulation::history::histories::HistoryBuilder;
-use simulation::history::object_states::Seen;
 use wavetank_engine::kernel::Instant;
 
-use super::{Command, Exit, Made, Snapshot, read};
+use super::version_2::histories::{HistoryBuilder, ObjectHistories};
+use super::version_2::object_states::Seen;
+use super::version_2::{Command, Results, StateWatcher};
+use crate::snapshot::Made;
+use crate::snapshot::step::Exit;
+use crate::snapshot::stored::read;
 
 const TRANSCRIPT: &str = ".transcript.txt";
 const TRACE: &str = ".trace";
 
 /// The two files, if they exist.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Files {
+pub struct Files {
     transcript: Option<String>,
     trace: Option<String>,
 }
@@ -49,31 +52,29 @@ impl Files {
     }
 
     /// Extracts what snapshots of the second version contain.
-    pub fn reduce(&self, run: &Run) -> Snapshot {
+    pub fn reduce(&self, run: &Run) -> (Made, Results) {
         let trace = self.trace.as_deref().map(Trace::read).unwrap_or_default();
         let mut exits = trace.exits.iter();
         let mut printed = Printed::of(run);
         let commands = typed(self.transcript.as_deref().unwrap_or_default()).into_iter().map(|typed| {
             let process = !typed.line.starts_with("curl ");
-            let exit = if process { exits.next().copied().unwrap_or_default() } else { Exit::Unknown };
+            let exit = if process { exits.next().copied() } else { None };
             // The trace has the exit code of the first program of a pipe; the shell's is that of the last.
             let piped = words::stages(typed.line.lines().next().unwrap_or_default()).len() > 1;
             let output = printed.own(&typed);
-            Command::of(&typed.line, if piped { Exit::Unknown } else { exit }, &output)
+            Command::of(&typed.line, exit.filter(|_| !piped), &output)
         });
         let commands = commands.collect();
         let mut objects = trace.objects;
-        if let (Some(objects), Some(recorder)) =
-            (&mut objects, run.session.as_ref().and_then(|session| session.recorder()))
-        {
-            recorder.complete(objects);
+        if let Some((objects, now)) = objects.as_mut().zip(StateWatcher::find_histories(run)) {
+            now.complete(objects);
         }
-        Snapshot { commands, made: trace.made, objects, steps: None }
+        (trace.made, Results { commands, objects })
     }
 }
 
 /// Removes the files of a script, if they were written by a run.
-pub(super) fn remove(script: &Path) -> Result<(), String> {
+pub fn remove(script: &Path) -> Result<(), String> {
     for path in paths(script).iter().filter(|path| is_ours(path)) {
         std::fs::remove_file(path).map_err(|error| format!("cannot remove {}: {error}", path.to_text()))?;
     }
@@ -81,10 +82,15 @@ pub(super) fn remove(script: &Path) -> Result<(), String> {
 }
 
 /// The script that one of the two files belongs to.
-pub(super) fn script_of(path: &Path) -> Option<PathBuf> {
+pub fn script_of(path: &Path) -> Option<PathBuf> {
     let name = path.file_name()?.to_str()?;
     let stem = name.strip_suffix(TRANSCRIPT).or_else(|| name.strip_suffix(TRACE))?;
     is_ours(path).then(|| path.with_file_name(format!("{stem}.rhai")))
+}
+
+/// The files have no header, so one alone may be a transcript that the user has saved.
+pub fn has_both_files(script: &Path) -> bool {
+    paths(script).iter().all(|path| is_ours(path))
 }
 
 fn paths(script: &Path) -> [PathBuf; 2] {
@@ -175,7 +181,7 @@ struct Trace {
     /// Exit codes of the processes, in the order of their start.
     exits: Vec<Exit>,
     /// The states of the objects; `None` if the trace has only digests.
-    objects: Option<super::ObjectHistories>,
+    objects: Option<ObjectHistories>,
 }
 
 impl Trace {

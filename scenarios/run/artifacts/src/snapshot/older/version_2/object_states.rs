@@ -60,7 +60,7 @@ impl<'a> Seen<'a> {
     /// Reads a line of a stored trace; `None` for a deletion.
     pub fn read(record: &'a Value) -> Option<Self> {
         let text = |field: &str| record[field].as_str().unwrap_or_default();
-        let flag = |field: &str| record[field].as_bool().unwrap_or_default();
+        let flag = |field: &str| record[field] == true;
         let created = match text("change") {
             "deleted" => return None,
             change => change == "created",

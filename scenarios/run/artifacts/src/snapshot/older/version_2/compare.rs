@@ -3,18 +3,17 @@
 use std::collections::BTreeSet;
 
 use similar::{Algorithm, DiffOp, capture_diff_slices};
-use simulation::history::histories::count;
 
+use super::histories::{History, ObjectHistories, Subject, count};
 use super::sentences::{describe, sentence};
-use super::text;
+use super::{Command, Results, text};
 use crate::snapshot::report::{Difference, changed_exit, changed_lines, quoted};
-use crate::snapshot::{Command, History, ObjectHistories, Snapshot, Subject};
 
 /// Limit on the histories of one name that are paired with each other.
 const PAIRED: usize = 50;
 
 /// Compares what both snapshots contain.
-pub fn snapshots(before: &Snapshot, now: &Snapshot) -> Difference {
+pub(super) fn results(before: &Results, now: &Results) -> Difference {
     let mut out = Difference::default();
     let mut outputs = Difference::default();
     commands(&before.commands, &now.commands, &mut out, &mut outputs);
@@ -61,7 +60,9 @@ fn commands(before: &[Command], now: &[Command], out: &mut Difference, outputs: 
 /// Compares two runs of the same command.
 fn command(before: &Command, now: &Command, out: &mut Difference, outputs: &mut Difference) {
     let name = quoted(&now.line);
-    out.facts.extend(changed_exit(before, now));
+    if let Some((was, is)) = before.exit.zip(now.exit) {
+        out.facts.extend(changed_exit(&now.line, was, is));
+    }
     if before.output != now.output {
         outputs.facts.push(match (before.output.is_empty(), now.output.is_empty()) {
             (false, true) => format!("{name} printed nothing, unlike before"),
@@ -155,12 +156,12 @@ fn most_alike(before: &[History], now: &[History]) -> Option<(usize, usize)> {
 mod tests {
     use super::*;
     use crate::snapshot::report::SHOWN;
-    use crate::snapshot::{Exit, Made, difference};
+    use crate::snapshot::step::Exit;
 
-    fn snapshot(commands: &[(&str, i32, &str)], objects: &[(&str, &str, &str, u64)]) -> Snapshot {
+    fn snapshot(commands: &[(&str, i32, &str)], objects: &[(&str, &str, &str, u64)]) -> Results {
         let commands = commands.iter().map(|(line, code, output)| Command {
             line: line.to_string(),
-            exit: Exit::Code(*code),
+            exit: Some(Exit::Code(*code)),
             output: output.lines().map(str::to_owned).collect(),
         });
         let mut histories = ObjectHistories::new();
@@ -168,16 +169,7 @@ mod tests {
             let subject = Subject { kind: kind.to_string(), name: name.to_string() };
             histories.entry(subject).or_default().push(History { states: states.to_string(), count: *count });
         }
-        let made = Made { seed: Some(1), profile: Some("laptop".into()), settings: Some(Vec::new()) };
-        Snapshot { made, commands: commands.collect(), objects: Some(histories), steps: None }
-    }
-
-    #[test]
-    fn the_same_is_no_difference_whatever_the_seed() {
-        let before = snapshot(&[("kubectl get pods", 0, "a")], &[("Pod", "default/a", "created", 1)]);
-        let mut now = before.clone();
-        now.made.seed = Some(2);
-        assert_eq!(difference(&before, &now), None);
+        Results { commands: commands.collect(), objects: Some(histories) }
     }
 
     #[test]
@@ -186,7 +178,7 @@ mod tests {
             &[("kubectl get pods", 0, "NAME\na\nb"), ("kubectl get nodes", 0, "w1")],
             &[("Pod", "default/web-…", "created, on worker-1, Running, ready", 3), ("Pod", "shop/a", "created", 1)],
         );
-        let mut now = snapshot(
+        let now = snapshot(
             &[("kubectl get pods", 1, "NAME\na\nc"), ("kubectl delete node w1", 0, ""), ("kubectl get nodes", 0, "w1")],
             &[
                 ("Pod", "default/web-…", "created, on worker-1, Running, ready", 1),
@@ -195,8 +187,7 @@ mod tests {
                 ("Secret", "default/s", "created", 1),
             ],
         );
-        now.made.seed = Some(7);
-        let shown = difference(&before, &now).unwrap().text(false);
+        let shown = results(&before, &now).text(false);
         let expected = "\
 `kubectl get pods` exited with 1, before with 0
 `kubectl delete node w1` was typed, unlike before
@@ -204,7 +195,6 @@ pod web-… (×2) was bound to worker-2, before to worker-1
 pod shop/a was bound to worker-1, before to no node; it failed, unlike before
 secret s was not there before: created
 `kubectl get pods` printed something else
-The snapshot was made with seed 1, this run with 7.
 
 - Pod default/web-…: created, on worker-1, Running, ready (×2)
 + Pod default/web-…: created, on worker-2, Running, ready (×2)
@@ -222,9 +212,9 @@ $ kubectl get pods
     fn what_one_of_them_does_not_know_is_not_compared() {
         let mut before = snapshot(&[("kubectl get pods", 0, "a")], &[]);
         before.objects = None;
-        before.commands[0].exit = Exit::Unknown;
+        before.commands[0].exit = None;
         let now = snapshot(&[("kubectl get pods", 1, "a")], &[("Pod", "default/a", "created", 1)]);
-        assert_eq!(difference(&before, &now), None);
+        assert_eq!(results(&before, &now), Difference::default());
     }
 
     #[test]
@@ -232,7 +222,7 @@ $ kubectl get pods
         let many: String = (0..500).map(|i| format!("line {i}\n")).collect();
         let before = snapshot(&[("kubectl get pods", 0, &many)], &[]);
         let now = snapshot(&[("kubectl get pods", 0, &many.replace("line", "row"))], &[]);
-        let text = difference(&before, &now).unwrap().text(false);
+        let text = results(&before, &now).text(false);
         assert_eq!(text.lines().count(), 1 + 1 + SHOWN + 1);
         assert!(text.ends_with("… 961 more lines\n"), "{text}");
     }

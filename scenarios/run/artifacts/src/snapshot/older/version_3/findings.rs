@@ -1,4 +1,7 @@
-//! Keeps the findings of the trial `rollout` in older snapshots comparable.
+//! Keeps the findings of the trial `rollout` comparable.
+
+use crate::snapshot::rewording::pair_entries;
+use crate::snapshot::step::{Entry, Step};
 
 const NO_FINDINGS: &str = "none";
 const STOPS: &str = " [stops-too-early]";
@@ -7,8 +10,21 @@ const LAG: &str = ", and requests keep arriving for ";
 const ESTIMATES: [&str; 2] =
     ["(assumed by default) [ready-too-early]", "(as its other probes suggest) [ready-too-early]"];
 
-/// The stored lines of a value, as they are compared with the lines of a new run.
-pub(super) fn update(stored: &[String], now: &[String]) -> Vec<String> {
+/// The stored steps, as they are compared with those of a new run.
+pub(super) fn update(before: &[Step], now: &[Step]) -> Vec<Step> {
+    let mut steps = before.to_vec();
+    for ((stored_step, stored_index), (step, index)) in pair_entries(before, now) {
+        if let Entry::Value { lines: stored, .. } = &mut steps[stored_step].entries[stored_index]
+            && let Entry::Value { lines, .. } = &now[step].entries[index]
+            && stored != lines
+        {
+            *stored = update_lines(stored, lines);
+        }
+    }
+    steps
+}
+
+fn update_lines(stored: &[String], now: &[String]) -> Vec<String> {
     let mut lines = Vec::new();
     for line in stored {
         // The start of a known server, such as nginx, is simulated and no longer guessed.

@@ -7,10 +7,11 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
+use script::{Options, Run};
 
-use super::columns::{Reader, follows};
-use super::masks::compile;
-use super::{command_line, output};
+use crate::snapshot::columns::{Reader, follows};
+use crate::snapshot::masks::{compile, read_input};
+use crate::snapshot::{command_line, of_run, output};
 
 /// Patterns whose first group is the value.
 type Rules = LazyLock<Vec<Regex>>;
@@ -84,19 +85,23 @@ static DESCRIBED: Rules = LazyLock::new(|| {
 });
 
 /// The words that the user has written.
-#[derive(Default)]
 pub(super) struct OldMasks {
     words: BTreeSet<String>,
 }
 
 impl OldMasks {
-    pub fn add_source(&mut self, text: &str) {
-        self.words.extend(list_words(text).map(str::to_owned));
+    pub fn of(run: &Run, options: &Options) -> Self {
+        let inputs = run.outline.inputs.iter().filter_map(|path| read_input(run, path));
+        let mut words = BTreeSet::new();
+        for text in inputs.chain([of_run::join_sources(run, options)]) {
+            words.extend(list_words(&text).map(str::to_owned));
+        }
+        OldMasks { words }
     }
 
     /// The last line that version 3 has stored of a named value.
-    pub fn digest_value(&self, text: &str) -> Option<String> {
-        output::limited(text.lines().map(|line| self.mask(&output::plain(line))).collect()).pop()
+    pub fn digest_value(&self, lines: impl Iterator<Item = String>) -> Option<String> {
+        output::limited(lines.map(|line| self.mask(&line)).collect()).pop()
     }
 
     /// The last line that version 3 has stored of the output of `command`.

@@ -1,6 +1,6 @@
 //! Sentences about objects that went through other states than before.
 
-use crate::snapshot::Subject;
+use super::histories::Subject;
 
 /// `pod web-…`, with the namespace if it is not `default`, and with the number if there are several.
 pub(super) fn describe(subject: &Subject, count: u64) -> String {

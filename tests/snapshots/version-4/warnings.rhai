@@ -1,0 +1,10 @@
+cluster(#{ nodes: 1 });
+kubectl("create configmap a --from-literal=my-key=1 --dry-run -o name");
+kubectl("create configmap a --from-literal=my-key=1");
+shell("kubectl create deployment web --image=nginx:1.25 --replicas=2 --dry-run=client -o yaml | kubectl apply -f -");
+kubectl("rollout status deployment/web");
+kubectl("set env deployment/web --from=configmap/a");
+kubectl("rollout status deployment/web");
+kubectl("rollout undo deployment/web");
+kubectl("rollout status deployment/web");
+shell("kubectl create configmap a --dry-run -o yaml | kubectl get -f -");
