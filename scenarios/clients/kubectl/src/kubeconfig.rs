@@ -63,36 +63,26 @@ pub(crate) fn is_admin(entry: &Value) -> bool {
 
 /// The kubeconfig files.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Kubeconfigs(pub(crate) Stored);
-
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Stored {
+pub struct Kubeconfigs {
     /// By path.
-    pub files: BTreeMap<String, Config>,
+    pub(crate) files: BTreeMap<String, Config>,
     /// The contexts of local clusters that have been deleted. They do not stand for the simulated cluster.
     deleted: BTreeSet<String>,
-    /// See [`Kubeconfigs::read_guess`]. The released [`crate::Call`] cannot get a variant for that report.
-    pub guess: Option<String>,
 }
 
 impl Kubeconfigs {
-    /// The files with their paths, as they are on disk.
-    pub fn texts(&self) -> impl Iterator<Item = (String, String)> {
-        self.texts_for_later().map(|(path, text)| (path, text()))
-    }
-
-    /// The same with a function for each text, as the credentials in it take time to sign.
-    pub fn texts_for_later(&self) -> impl Iterator<Item = (String, impl FnOnce() -> String + use<>)> {
-        self.0.files.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
+    /// The paths of the files, each with a function for its text, as the credentials in it take time to sign.
+    pub fn texts(&self) -> impl Iterator<Item = (String, impl FnOnce() -> String + use<>)> {
+        self.files.clone().into_iter().map(|(path, config)| (path, move || api::yaml_text(&config.to_json())))
     }
 
     /// Writes the context of a local cluster anew, with its cluster and its user.
     ///
     /// Models: minikube pkg/minikube/kubeconfig/settings.go (PopulateFromSettings).
     pub fn write_local_context(&mut self, name: &str, namespace: &str) {
-        self.0.deleted.remove(name);
+        self.deleted.remove(name);
         let admin = Config::of_admin();
-        let config = self.0.files.entry(DEFAULT_FILE.to_owned()).or_default();
+        let config = self.files.entry(DEFAULT_FILE.to_owned()).or_default();
         config.clusters.insert(name.into(), admin.clusters[CLUSTER].clone());
         config.users.insert(name.into(), admin.users[ADMIN].clone());
         config.contexts.insert(name.into(), json!({"cluster": name, "namespace": namespace, "user": name}));
@@ -102,8 +92,8 @@ impl Kubeconfigs {
     ///
     /// Models: minikube pkg/minikube/kubeconfig/context.go (DeleteContext).
     pub fn remove_local_context(&mut self, name: &str) {
-        self.0.deleted.insert(name.to_owned());
-        let Some(config) = self.0.files.get_mut(DEFAULT_FILE) else { return };
+        self.deleted.insert(name.to_owned());
+        let Some(config) = self.files.get_mut(DEFAULT_FILE) else { return };
         config.clusters.remove(name);
         config.users.remove(name);
         config.contexts.remove(name);
@@ -114,7 +104,7 @@ impl Kubeconfigs {
 
     /// Makes a context the current one, if the default file has it.
     pub fn select_context(&mut self, name: &str) {
-        if let Some(config) = self.0.files.get_mut(DEFAULT_FILE)
+        if let Some(config) = self.files.get_mut(DEFAULT_FILE)
             && config.contexts.contains_key(name)
         {
             name.clone_into(&mut config.current_context);
@@ -127,9 +117,9 @@ impl Kubeconfigs {
     /// Models: kind pkg/cluster/internal/kubeconfig/internal/kubeconfig/remove.go, minikube
     /// pkg/minikube/kubeconfig/context.go (DeleteContext).
     pub fn remove_local_cluster(&mut self, context: &str) {
-        self.0.deleted.insert(context.to_owned());
-        let Some(config) = self.0.files.get_mut(DEFAULT_FILE) else { return };
-        self.0.deleted.extend(config.contexts.keys().filter(|name| is_local(name)).cloned());
+        self.deleted.insert(context.to_owned());
+        let Some(config) = self.files.get_mut(DEFAULT_FILE) else { return };
+        self.deleted.extend(config.contexts.keys().filter(|name| is_local(name)).cloned());
         let is_of_tool = |name: &str| name == context || is_local(name);
         config.clusters.retain(|name, _| name != CLUSTER && !is_of_tool(name));
         config.users.retain(|name, _| name != ADMIN && !is_of_tool(name));
@@ -141,27 +131,21 @@ impl Kubeconfigs {
 
     /// The files after a tool has created a new cluster with this context.
     pub fn renew_for_cluster(&self, context: &str) -> Kubeconfigs {
-        let mut deleted = self.0.deleted.clone();
+        let mut deleted = self.deleted.clone();
         deleted.remove(context);
-        Kubeconfigs(Stored { deleted, ..Kubeconfigs::default().0 })
-    }
-
-    /// Set if these files are no change, but kubectl's report that it has taken a name without an entry for that of the
-    /// simulated cluster.
-    pub fn read_guess(&self) -> Option<&str> {
-        self.0.guess.as_deref()
+        Kubeconfigs { deleted, ..Kubeconfigs::default() }
     }
 
     /// Whether a context, a cluster or a user of this name exists without an entry in a file.
     pub(crate) fn implies_entry(&self, name: &str) -> bool {
-        is_local(name) && !self.0.deleted.contains(name)
+        is_local(name) && !self.deleted.contains(name)
     }
 }
 
 impl Default for Kubeconfigs {
     fn default() -> Self {
         let files = BTreeMap::from([(DEFAULT_FILE.to_string(), Config::of_admin())]);
-        Kubeconfigs(Stored { files, deleted: BTreeSet::new(), guess: None })
+        Kubeconfigs { files, deleted: BTreeSet::new() }
     }
 }
 

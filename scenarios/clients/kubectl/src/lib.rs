@@ -206,6 +206,9 @@ pub enum Call {
     Listen(Vec<Listener>),
     /// Keeps changed kubeconfig files for later commands; answered at once by `Slept`.
     Configure(Arc<Kubeconfigs>),
+    /// Reports that a name without an entry in the kubeconfig was taken for that of the simulated cluster; answered at
+    /// once by `Slept`.
+    GuessEntry(String),
     /// Keeps files that kubectl has written; answered at once by `Slept`.
     Save(Arc<[SavedFile]>),
     /// Answered by `Slept`.
@@ -254,16 +257,11 @@ pub struct LogStream {
 
 /// Runs the process with the recorded answers, up to its first unanswered call or its end.
 pub fn run(process: &Process, files: &dyn Files) -> Run {
-    ::replay::run(process, |replay| execute(replay, files))
+    ::replay::run(process, |replay| execute(replay, files, EvictionOrder::Fixed))
 }
 
-/// kubectl itself, for [`::replay::run`] and [`::replay::converse`].
-pub fn execute(replay: ::replay::Replay<'_, Kubectl>, files: &dyn Files) -> Run {
-    execute_with(replay, files, EvictionOrder::Fixed)
-}
-
-/// The same with a choice of the order in which a drain evicts.
-pub fn execute_with(replay: ::replay::Replay<'_, Kubectl>, files: &dyn Files, order: EvictionOrder) -> Run {
+/// kubectl itself, for [`::replay::run`] and [`::replay::converse`]. A drain evicts in this `order`.
+pub fn execute(replay: ::replay::Replay<'_, Kubectl>, files: &dyn Files, order: EvictionOrder) -> Run {
     let mut session = Session::new(replay, files, order);
     let mut errors = Vec::new();
     let progress = match commands::dispatch(&mut session) {

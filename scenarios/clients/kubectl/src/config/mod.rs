@@ -48,7 +48,7 @@ fn listed<'a>(session: &Session, args: &'a Args) -> Result<Vec<(&'a str, Config)
 }
 
 fn load_file(session: &Session, path: &str) -> Result<Option<Config>, Failure> {
-    if let Some(config) = session.kubeconfigs.0.files.get(path) {
+    if let Some(config) = session.kubeconfigs.files.get(path) {
         return Ok(Some(config.clone()));
     }
     match session.files.read(path) {
@@ -65,7 +65,7 @@ fn load_file(session: &Session, path: &str) -> Result<Option<Config>, Failure> {
 fn store(session: &mut Session, args: &Args, config: Config) -> Step<()> {
     let mut all = Kubeconfigs::clone(&session.kubeconfigs);
     if !path(args).contains(':') {
-        all.0.files.insert(path(args).into(), config);
+        all.files.insert(path(args).into(), config);
         return session.configure(all);
     }
     let before = listed(session, args)?;
@@ -81,7 +81,7 @@ fn store(session: &mut Session, args: &Args, config: Config) -> Step<()> {
         files[0].1.current_context = config.current_context;
     }
     let changed = files.into_iter().filter(|file| !before.contains(file));
-    all.0.files.extend(changed.map(|(path, file)| (path.to_owned(), file)));
+    all.files.extend(changed.map(|(path, file)| (path.to_owned(), file)));
     session.configure(all)
 }
 

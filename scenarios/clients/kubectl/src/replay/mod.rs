@@ -347,9 +347,7 @@ impl<'a, 'f> Session<'a, 'f> {
         }
         // A resumed process has only the answers of its loop.
         if self.resumed().is_none() {
-            let mut report = Kubeconfigs::clone(&self.kubeconfigs);
-            report.0.guess = Some(name.to_owned());
-            self.take(|| Call::Configure(Arc::new(report)))?;
+            self.take(|| Call::GuessEntry(name.to_owned()))?;
         }
         Ok(true)
     }

@@ -112,7 +112,7 @@ impl FakeServer {
             Call::Follow { .. } => unreachable!("nothing follows a log here"),
             Call::Edit(editor) => Answer::Ok { at, body: editor.text.as_str().into(), warnings: Vec::new() },
             Call::Bind(_) | Call::Listen(_) => unreachable!("nothing listens here"),
-            Call::Configure(report) if report.read_guess().is_some() => Answer::Slept { at },
+            Call::GuessEntry(_) => Answer::Slept { at },
             Call::Configure(changed) => {
                 self.kubeconfigs = changed.clone();
                 Answer::Slept { at }

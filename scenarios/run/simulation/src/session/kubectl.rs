@@ -242,7 +242,7 @@ impl Kubectl {
             None => Arc::new(self.files.clone()),
         };
         let order = self.eviction_order;
-        let output = self.program.run(move |replay| kubectl::execute_with(replay, &*files, order));
+        let output = self.program.run(move |replay| kubectl::execute(replay, &*files, order));
         self.closed.extend(output.closed.iter().filter_map(|stream| self.streams.get(*stream)));
         if let Some(code) = output.exit {
             let errors = std::mem::take(&mut self.program.errors);
@@ -273,10 +273,12 @@ impl Kubectl {
             Some(Call::Edit(editor)) => asked.editor = Some(editor),
             Some(Call::Configure(kubeconfigs)) => {
                 self.answer(Answer::Slept { at: unix });
-                match kubeconfigs.read_guess() {
-                    Some(name) => asked.guessed_context = Some(name.to_owned()),
-                    None => asked.kubeconfigs = Some(kubeconfigs),
-                }
+                asked.kubeconfigs = Some(kubeconfigs);
+                asked.at_once = true;
+            }
+            Some(Call::GuessEntry(name)) => {
+                self.answer(Answer::Slept { at: unix });
+                asked.guessed_context = Some(name);
                 asked.at_once = true;
             }
             Some(Call::Save(files)) => {

@@ -45,7 +45,7 @@ impl KubeconfigFiles {
 }
 
 fn contents(kubeconfigs: &Kubeconfigs) -> BTreeMap<String, Content> {
-    kubeconfigs.texts_for_later().map(|(path, text)| (path, Content::later(|| text().into_bytes()))).collect()
+    kubeconfigs.texts().map(|(path, text)| (path, Content::later(|| text().into_bytes()))).collect()
 }
 
 fn put(machine: &mut Container, path: &str, content: &Content) {
