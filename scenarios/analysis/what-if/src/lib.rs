@@ -43,12 +43,5 @@ mod verdict_tests;
 
 pub use judging::{also_at_minimum, not_judged};
 pub use paths::{common_folder, names_from};
-pub use question::{Asked, EXAMPLES, Question, read};
+pub use question::{Asked, EXAMPLES, Question};
 pub use text::{SETTLE, list};
-
-use serde_json::Value;
-
-/// The script that answers a question about a cluster; `files` are those of the question.
-pub fn script(question: &Question, cluster: &Value, files: &[String]) -> String {
-    text::script(&question.text, cluster, "", &(text::files(files) + question.steps.as_str()), None)
-}

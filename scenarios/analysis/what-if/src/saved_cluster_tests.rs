@@ -6,7 +6,8 @@ use inputs::files::UserFiles;
 use script::{Options, Run, Script, Unwatched, run};
 use verdict::outcome::Outcome;
 
-use crate as question;
+use crate::nodes::Nodes;
+use crate::{Asked, text};
 
 /// Three workers with 4 CPUs in two zones. `web` has 6 pods of one CPU, spread evenly; `db` has two and a budget that
 /// needs both.
@@ -67,9 +68,11 @@ pub(crate) fn answer(folder: &Path, words: &str) -> Run {
     let saved = simulation::saved_cluster::read_named(&UserFiles::real(), &[folder.join("saved.json")])
         .expect("a saved cluster");
     let words: Vec<String> = words.split_whitespace().map(str::to_owned).collect();
-    let question = question::read(&words, &saved).unwrap_or_else(|problem| panic!("{problem}"));
+    let question =
+        Asked::read(&words, &saved, &Nodes::of(&saved)).unwrap_or_else(|problem| panic!("{problem}")).question;
     let files: Vec<String> = question.files.iter().map(|file| file.display().to_string()).collect();
-    run_in(folder, &question::script(&question, &serde_json::json!({"from": "saved.json"}), &files))
+    let steps = text::files(&files) + question.steps.as_str();
+    run_in(folder, &text::script(&question.text, &serde_json::json!({"from": "saved.json"}), "", &steps, None))
 }
 
 fn of<'a>(outcome: &'a Outcome, workload: &str) -> &'a verdict::outcome::WorkloadOutcome {
@@ -209,7 +212,7 @@ fn a_question_that_cannot_be_read_is_refused_with_the_cause() {
         .expect("a saved cluster");
     let refused = |words: &str| {
         let words: Vec<String> = words.split_whitespace().map(str::to_owned).collect();
-        question::read(&words, &saved).expect_err(&words.join(" "))
+        Asked::read(&words, &saved, &Nodes::of(&saved)).expect_err(&words.join(" ")).to_string()
     };
     assert!(refused("drain n9").contains("n1, n2, n3"));
     assert!(refused("scale deployment/wbe 3x").contains("no deployment wbe"));

@@ -5,7 +5,6 @@
 mod asked;
 pub mod changes;
 mod machines;
-pub mod manifests;
 pub mod trials;
 mod upgrade;
 mod words;
@@ -151,9 +150,4 @@ fn read_other(
         machines::release_finalizers(&mut asked, &list_with_finalizers(saved));
     }
     Ok(Some(asked))
-}
-
-/// Reads a question. The error is a sentence for the user.
-pub fn read(words: &[String], saved: &Saved) -> Result<Question, String> {
-    Asked::read(words, saved, &Nodes::of(saved)).map(|asked| asked.question).map_err(|error| error.to_string())
 }
