@@ -58,7 +58,7 @@ const START: u64 = 3_200_000_000;
 /// Replays a scenario up to the end of its recording. The error says why the cluster could not be created.
 pub fn play(scenario: &Scenario, seed: u64) -> Result<Run, String> {
     let (spec, unsupported) = cluster(scenario, seed);
-    let mut session = Session::create(&spec, &Overrides::default())?;
+    let mut session = Session::create(&spec, &Overrides::default()).map_err(|error| error.to_string())?;
     // In the recordings the control plane's processes are not restarted, unless `cpctl supervise` is running.
     let processes: Vec<_> = session.world().process_list().collect();
     processes.into_iter().for_each(|process| session.world_mut().supervise(process, false));

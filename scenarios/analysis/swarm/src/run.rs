@@ -124,7 +124,7 @@ fn empty(seed: u64, invariant: &str, text: &str) -> Outcome {
 fn carry_out(seed: u64, plan: &Plan) -> (Outcome, Option<Session>) {
     let session = match Session::create(&plan.cluster, &Overrides::default()) {
         Ok(session) => session,
-        Err(text) => return (empty(seed, "a cluster comes up", &text), None),
+        Err(error) => return (empty(seed, "a cluster comes up", &error.to_string()), None),
     };
     let mut run = Run::new(session);
     let result = run.all(plan);

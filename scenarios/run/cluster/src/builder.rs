@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use inputs::files::UserFiles;
 use serde_json::{Map, Value};
+use simulation::interrupt::Interrupt;
 use simulation::project::ProjectFile;
 use simulation::session::{Overrides, Session};
 
@@ -60,8 +61,8 @@ impl ClusterBuilder {
         let keys = project.cluster_for(&files.folder(&self.folder), self.keys);
 
         let overrides = Overrides { folder: self.folder, ..Overrides::default() };
-        let session =
-            Session::create_with(&files, &keys.into(), &overrides).map_err(|reason| Error::Start { reason })?;
+        let session = Session::create_with(&files, &keys.into(), &overrides, &Interrupt::default())
+            .map_err(|error| Error::Start { reason: error.to_string() })?;
         if session.world().setup().only_scheduler {
             let reason = "`only: \"scheduler\"` is for `submit_jobs` in a script; this API needs an API server";
             return Err(Error::Start { reason: reason.to_owned() });

@@ -20,18 +20,12 @@ pub struct Script {
 }
 
 impl Script {
-    /// [`Script::read_with`] the files of the machine.
+    /// [`Script::load`] with the files of the machine.
     pub fn read(path: &Path) -> Result<Script, String> {
-        Script::read_with(&UserFiles::real(), path)
+        Script::load(&UserFiles::real(), path).map_err(|error| error.to_string())
     }
 
-    /// Reads a script, a page, or the folder of a scenario; the error is a sentence for the user, perhaps with a second
-    /// one that says what to do.
-    pub fn read_with(files: &UserFiles, path: &Path) -> Result<Script, String> {
-        Script::load(files, path).map_err(|error| error.to_string())
-    }
-
-    /// [`Script::read_with`] with the hint as a value.
+    /// Reads a script, a page, or the folder of a scenario.
     pub fn load(files: &UserFiles, path: &Path) -> Result<Script, Diagnostic> {
         let index = path.join(INDEX);
         let path = if files.has_folder(path) && is_scenario(files, path) { &index } else { path };

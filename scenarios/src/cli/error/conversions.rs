@@ -47,7 +47,7 @@ from_diagnostic![
 ];
 
 from_message![
-    // Many released functions return a text. None of them passes on a crash in it.
+    // No function whose error is a text passes on a crash in it.
     String,
     browser::BundleError,
     figures::chart_request::Unreadable,

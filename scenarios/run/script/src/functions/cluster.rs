@@ -71,7 +71,7 @@ fn cluster(call: &Call<'_>) -> Fallible<Dynamic> {
     if host.experiment.as_ref().is_some_and(|experiment| experiment.plan.has_random_placement) {
         spec["node_ties"] = "random".into();
     }
-    let created = Session::create_unless(&host.files, &spec, &host.options.overrides, &host.options.interrupt);
+    let created = Session::create_with(&host.files, &spec, &host.options.overrides, &host.options.interrupt);
     let mut session = created.map_err(|error| {
         let problem = Problem::of(error);
         Problem { hint: problem.hint.or(origin), ..problem }

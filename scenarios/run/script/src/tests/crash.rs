@@ -11,7 +11,7 @@ use crate::{Options, Run, Script, Unwatched, run_with};
 fn crashed(name: &str, text: &'static str) -> Run {
     let folder = Path::new("/only-in-memory");
     let files = UserFiles::on(Memory([(folder.join(name), text), (folder.join("bad.yaml"), BROKEN)].into()));
-    let script = Script::read_with(&files, &folder.join(name)).unwrap();
+    let script = Script::load(&files, &folder.join(name)).unwrap();
     let run = run_with(&files, &script, &Options::default(), Box::new(Unwatched));
     assert_eq!(run.exit_code(), 3, "{}", run.transcript.text());
     run

@@ -69,7 +69,7 @@ fn transcript(script: &str) -> String {
     ];
     let folder = Path::new("/only-in-memory");
     let files = UserFiles::on(Memory(files.into_iter().map(|(path, text)| (folder.join(path), text)).collect()));
-    let script = Script::read_with(&files, &folder.join(script)).unwrap();
+    let script = Script::load(&files, &folder.join(script)).unwrap();
     let run = run_with(&files, &script, &Options::default(), Box::new(Unwatched));
     assert_eq!(run.reports.iter().map(|report| report.render(false)).collect::<String>(), "");
     run.transcript.text().to_owned()

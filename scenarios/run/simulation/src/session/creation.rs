@@ -127,23 +127,19 @@ impl CommonStart {
 
 impl Session {
     /// Like [`Session::create_with`], and reads files from the real disk.
-    pub fn create(spec: &Value, overrides: &Overrides) -> Result<Session, String> {
-        Session::create_with(&UserFiles::real(), spec, overrides)
+    pub fn create(spec: &Value, overrides: &Overrides) -> Result<Session, Diagnostic> {
+        Session::create_with(&UserFiles::real(), spec, overrides, &Interrupt::default())
     }
 
-    /// Like [`Session::begin_in`], with a folder on the real disk.
+    /// Like [`Session::create`], for a `Setup` that is already built. `folder` is the script's folder.
     pub fn begin(setup: Setup, folder: PathBuf) -> Result<Session, String> {
-        Session::begin_in(UserFiles::real().folder(folder), setup)
+        let folder = UserFiles::real().folder(folder);
+        Session::boot(folder, setup, Watchdog::new(Interrupt::default())).map_err(|error| error.to_string())
     }
 
-    /// Starts a cluster and waits until it is idle. The error is shown to the user.
-    pub fn create_with(files: &UserFiles, spec: &Value, overrides: &Overrides) -> Result<Session, String> {
-        Session::create_unless(files, spec, overrides, &Interrupt::default()).map_err(|error| error.to_string())
-    }
-
-    /// Like [`Session::create_with`], but a signal can end the run, even during the start. See
+    /// Starts a cluster and waits until it is idle. A signal can end the run, even during the start. See
     /// [`Session::set_interrupt`].
-    pub fn create_unless(
+    pub fn create_with(
         files: &UserFiles,
         spec: &Value,
         overrides: &Overrides,
@@ -161,11 +157,6 @@ impl Session {
             overrides.record_states.then(|| Box::new(Recorder::new(&session.world, overrides.start_watcher)));
         session.states = overrides.for_page.then(|| Box::new(States::new(&session.world, session.zero)));
         Ok(session)
-    }
-
-    /// Like [`Session::create_with`], for a `Setup` that is already built. `folder` is the script's folder.
-    pub fn begin_in(folder: Folder, setup: Setup) -> Result<Session, String> {
-        Session::boot(folder, setup, Watchdog::new(Interrupt::default())).map_err(|error| error.to_string())
     }
 
     pub(super) fn boot(folder: Folder, mut setup: Setup, mut watchdog: Watchdog) -> Result<Session, StartError> {

@@ -27,8 +27,8 @@ impl Session {
     ///
     /// # Errors
     /// When there is no such object.
-    pub fn set_demand(&mut self, target: &str, demand: Demand) -> Result<(), String> {
-        let owner = self.pods_or_controller("demand", target).map_err(|error| error.to_string())?;
+    pub fn set_demand(&mut self, target: &str, demand: Demand) -> Result<(), Diagnostic> {
+        let owner = self.pods_or_controller("demand", target)?;
         self.put_demand(owner, demand);
         Ok(())
     }

@@ -124,9 +124,6 @@ pub use crate::spec::etcd::DiskSpeed;
 pub use crate::spec::load::LoadSpec;
 use inputs::files::{Folder, UserFiles};
 
-/// An instant of virtual time. [ns since the script's time zero]
-pub type Time = Nanos;
-
 /// Number of a kubectl, etcdctl or etcdutl process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ProcessId(pub u32);
@@ -149,7 +146,8 @@ pub enum Stream {
 /// Text that a process has printed.
 #[derive(Clone, Debug)]
 pub struct Output {
-    pub at: Time,
+    /// [ns since the script's time zero]
+    pub at: Nanos,
     pub process: ProcessId,
     pub stream: Stream,
     /// Not necessarily whole lines.

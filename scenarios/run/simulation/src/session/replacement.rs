@@ -124,7 +124,7 @@ fn start_cluster(session: &Session, plan: Plan) -> Result<Session, StartError> {
     let started = match plan {
         Plan::Same => Session::boot(folder(), Setup::clone(session.world.setup()), session.watchdog.clone())?,
         Plan::Described(spec, overrides) => {
-            Session::create_unless(session.files(), &spec, &overrides, &Interrupt::default())
+            Session::create_with(session.files(), &spec, &overrides, &Interrupt::default())
                 .map_err(StartError::Failed)?
         }
     };

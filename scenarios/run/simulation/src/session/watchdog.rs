@@ -83,7 +83,7 @@ mod tests {
     #[test]
     fn a_signal_stops_the_start_of_a_cluster() {
         let spec = json!({"like": "kind"});
-        let started = Session::create_unless(&UserFiles::real(), &spec, &Overrides::default(), &signalled());
+        let started = Session::create_with(&UserFiles::real(), &spec, &Overrides::default(), &signalled());
 
         assert_eq!(started.err().unwrap().message, "the start of the cluster was interrupted");
     }

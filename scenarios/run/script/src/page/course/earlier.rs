@@ -81,7 +81,7 @@ fn read(project: &ProjectFile, path: &str, seed: u64) -> Result<(Script, Page), 
     let unreadable = |why: String| ChainError::Unreadable(path.to_owned(), why);
     root.locate(Path::new(path)).map_err(|why| unreadable(why.to_string()))?;
 
-    let script = Script::read_with(&root.files, &root.path.join(path)).map_err(unreadable)?;
+    let script = Script::load(&root.files, &root.path.join(path)).map_err(|why| unreadable(why.to_string()))?;
     if !script.is_page() {
         return Err(ChainError::NoPage(path.to_owned()));
     }

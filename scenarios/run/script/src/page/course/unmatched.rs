@@ -18,7 +18,7 @@ pub fn unmatched_rules(project: &ProjectFile) -> Vec<ProjectError> {
     }
 
     let root = project.course_folder();
-    let load = |path: &str| Script::read_with(&root.files.unrecorded(), &root.path.join(path)).ok();
+    let load = |path: &str| Script::load(&root.files.unrecorded(), &root.path.join(path)).ok();
     let read = |path: &str| Page::parse(&load(path)?.text).ok();
     let files = root.below(Path::new(""), &|name| name.starts_with('.') || name == "node_modules");
     let paths = files.iter().filter(|(path, entry)| entry.is_ok() && path.rsplit('/').next().is_some_and(is_page));

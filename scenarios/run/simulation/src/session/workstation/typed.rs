@@ -10,7 +10,7 @@ use super::screen::Screen;
 use super::terminal::TerminalView;
 use super::{Client, TerminalId, Workstation};
 use crate::session::process::{Program, Running};
-use crate::session::{Output, ProcessId, Stream, Time};
+use crate::session::{Nanos, Output, ProcessId, Stream};
 
 pub(super) struct TypedCommands<'a> {
     pub station: &'a mut Workstation,
@@ -22,7 +22,7 @@ pub(super) struct TypedCommands<'a> {
 
 /// Where the output and the exit codes of commands go.
 pub(super) struct Transcript<'a> {
-    pub now: Time,
+    pub now: Nanos,
     pub processes: &'a mut BTreeMap<ProcessId, Running>,
     pub output: &'a mut Vec<Output>,
 }
