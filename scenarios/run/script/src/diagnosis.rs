@@ -59,7 +59,8 @@ pub(super) fn explain(error: &EvalAltResult, main: &str, sources: &Sources, name
 /// The hint for a syntax error at a single `=` that was meant as a comparison.
 fn single_equals(report: &Report) -> Option<String> {
     let rest = report.line.as_ref()?.chars().skip(report.place.column.checked_sub(1)?);
-    let equals = rest.take(2).collect::<String>();
+    // Rhai points at the place where a token is missing, which is right after the last good one.
+    let equals = rest.skip_while(|character| character.is_whitespace()).take(2).collect::<String>();
     let lone = equals.starts_with('=') && equals != "==" && report.message.starts_with("syntax:");
     lone.then(|| "to compare, write ==".to_string())
 }

@@ -25,7 +25,8 @@
 //!   * [`notices`] – the simulator's own remarks; `typed`, `measured` – the commands and figures of a run.
 //! * `options`, `settings`, [`limits`] with `strings`, [`interrupt`] – how to run a script, and when to stop it.
 //! * [`project`] – the settings that it has from `wavetank.toml`.
-//! * `script`, `imports`, [`recorded`] – its text; `parsed`, `names`, `diagnosis` – its names, and hints from them.
+//! * `script`, `imports`, [`recorded`] – its text; `parsed`, `names` with `map_keys`, `diagnosis` – its names, and
+//!   hints from them.
 //! * `values`, [`object`], `json_text`, [`convert`], [`words`] – values and their conversion.
 //! * [`errors`] – error reports; `work` – counters for tests.
 //!
@@ -51,6 +52,7 @@ pub mod interrupt;
 mod json_text;
 pub mod limits;
 mod lists;
+mod map_keys;
 mod measured;
 mod names;
 pub mod notices;

@@ -107,7 +107,7 @@ impl Limits {
         engine.set_max_modules(64);
         engine.set_max_functions(10_000);
         engine.set_max_variables(10_000);
-        crate::strings::register(engine, self.string, self.array);
+        crate::strings::register(engine, self.array);
     }
 }
 

@@ -4,11 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rhai::{AST, ASTNode, Dynamic, Expr, FnCallExpr, Position, Stmt};
+use rhai::{AST, ASTNode, Array, Dynamic, Expr, FnCallExpr, Map, Position, Stmt};
 use simulation::hints::{closest, did_you_mean};
 use simulation::settings;
 
 use crate::errors::{Place, Problem, Report, Sources};
+use crate::map_keys::list_keys;
 
 /// The functions that wavetank adds to the language.
 #[derive(Debug)]
@@ -105,7 +106,7 @@ impl Names {
     }
 
     /// Reads a script's text.
-    pub(super) fn of(ast: &AST, vocabulary: &'static Vocabulary) -> Self {
+    pub(super) fn of(ast: &AST, source: &str, vocabulary: &'static Vocabulary) -> Self {
         let mut names = Names::new(vocabulary);
         for function in ast.iter_functions() {
             names.defined.insert(function.name.to_string());
@@ -114,8 +115,8 @@ impl Names {
         ast.walk(&mut |path| {
             names.locked = names.locked.take().or_else(|| locked_variable(path));
             match path.last() {
-                Some(ASTNode::Stmt(statement)) => names.statement(statement),
-                Some(ASTNode::Expr(expression)) => names.expression(expression),
+                Some(ASTNode::Stmt(statement)) => names.statement(statement, source),
+                Some(ASTNode::Expr(expression)) => names.expression(expression, source),
                 _ => {}
             }
             true
@@ -193,7 +194,7 @@ impl Names {
         }
     }
 
-    fn statement(&mut self, statement: &Stmt) {
+    fn statement(&mut self, statement: &Stmt, source: &str) {
         match statement {
             Stmt::Var(definition, ..) => {
                 self.variables.insert(definition.0.name.to_string());
@@ -201,18 +202,18 @@ impl Names {
             Stmt::For(details, ..) => {
                 self.variables.insert(details.0.name.to_string());
             }
-            Stmt::FnCall(call, position) => self.call(call, *position),
+            Stmt::FnCall(call, position) => self.call(call, *position, source),
             Stmt::Import(..) => self.imports = true,
             _ => {}
         }
     }
 
-    fn expression(&mut self, expression: &Expr) {
+    fn expression(&mut self, expression: &Expr, source: &str) {
         match expression {
             // `api.delete(…)` is not a misspelt function of the host.
             Expr::MethodCall(call, _) if (self.vocabulary.is_method)(&call.name) => {}
-            Expr::FnCall(call, position) | Expr::MethodCall(call, position) => self.call(call, *position),
-            Expr::Map(fields, _) => self.keys.extend(fields.0.iter().map(|(name, _)| name.name.to_string())),
+            Expr::FnCall(call, position) | Expr::MethodCall(call, position) => self.call(call, *position, source),
+            Expr::Map(fields, _) => self.map_keys(&fields.1),
             Expr::Property(property, _) => {
                 self.keys.insert(property.2.to_string());
             }
@@ -220,24 +221,34 @@ impl Names {
         }
     }
 
-    /// Records the positions of the keys of a map and of the maps in it; keys that occur more than once are left out.
-    fn cluster_keys(&mut self, value: &Expr, seen: &mut BTreeSet<String>) {
-        match value {
-            Expr::Map(fields, _) => {
-                for (name, value) in &fields.0 {
-                    match seen.insert(name.name.to_string()) {
-                        true => self.cluster_keys.insert(name.name.to_string(), name.pos),
-                        false => self.cluster_keys.remove(name.name.as_str()),
-                    };
-                    self.cluster_keys(value, seen);
-                }
-            }
-            Expr::Array(items, _) => items.iter().for_each(|item| self.cluster_keys(item, seen)),
-            _ => {}
+    /// Records the keys in a value that Rhai has built while parsing. A walk of the tree does not reach those.
+    fn constant_keys(&mut self, value: &Dynamic) {
+        if let Some(map) = value.read_lock::<Map>() {
+            self.map_keys(&map);
+        } else if let Some(items) = value.read_lock::<Array>() {
+            items.iter().for_each(|item| self.constant_keys(item));
         }
     }
 
-    fn call(&mut self, call: &FnCallExpr, position: Position) {
+    fn map_keys(&mut self, map: &Map) {
+        for (key, value) in map {
+            self.keys.insert(key.to_string());
+            self.constant_keys(value);
+        }
+    }
+
+    /// Records the positions of the keys of a map and of the maps in it; keys that occur more than once are left out.
+    fn cluster_keys(&mut self, source: &str, map: Position) {
+        let mut seen = BTreeSet::new();
+        for (key, position) in list_keys(source, map) {
+            match seen.insert(key.clone()) {
+                true => self.cluster_keys.insert(key, position),
+                false => self.cluster_keys.remove(&key),
+            };
+        }
+    }
+
+    fn call(&mut self, call: &FnCallExpr, position: Position, source: &str) {
         if call.op_token.is_none() && call.namespace.is_empty() {
             self.calls.push((call.name.to_string(), position));
         }
@@ -249,7 +260,7 @@ impl Names {
                 self.defaults.extend(literal.map(|literal| (key.to_string(), literal)));
             }
             ("setting", Some(_)) => self.open_settings = true,
-            ("cluster", Some(description)) => self.cluster_keys(description, &mut BTreeSet::new()),
+            ("cluster", Some(Expr::Map(_, start))) => self.cluster_keys(source, *start),
             _ => {}
         }
     }

@@ -30,7 +30,7 @@ impl Parsed {
     ) -> Result<Parsed, ParseError> {
         let mut ast = engine.compile(source)?;
         ast.set_source(&script.name);
-        let names = Names::of(&ast, vocabulary);
+        let names = Names::of(&ast, source, vocabulary);
         let misspelt = names.misspelt(&script.name, sources).into();
         Ok(Parsed { ast: Arc::new(ast), rewriter: Rewriter::of(source), names: Arc::new(names), misspelt })
     }

@@ -47,7 +47,8 @@ pub struct Acted {
     pub error: Option<Report>,
 }
 
-/// The functions, imports and constants of a script. Its closures need them, and Rhai drops them at its end.
+/// The functions, imports and constants of a script. Rhai drops them at its end, and a plan such as `Fn("heal")`,
+/// unlike a closure, does not keep them.
 #[derive(Clone, Default)]
 pub(super) struct Globals(Arc<Mutex<Option<GlobalRuntimeState>>>);
 

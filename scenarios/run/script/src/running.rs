@@ -266,7 +266,7 @@ pub(crate) fn prepare(
     let parsed = options.parsed.clone().map_or_else(parse, Ok).map_err(|error| {
         // The hint needs the script's names. If an unknown variable is the only error, a lenient parse finds them.
         engine.set_strict_variables(false);
-        let names: Arc<Names> = Names::of(&engine.compile(source).unwrap_or_default(), &VOCABULARY).into();
+        let names: Arc<Names> = Names::of(&engine.compile(source).unwrap_or_default(), source, &VOCABULARY).into();
         let report = explain(&error.into(), &script.name, &imports::lock(texts), &names);
         (names, vec![report])
     })?;
@@ -392,7 +392,9 @@ pub(crate) fn engine(host: &Shared, script: &Script, options: &Options, texts: i
         // Rhai ignores errors here; the next function of the host raises them again.
         let _ = borrow(&listener).say(Kind::Output, &format!("{}:{}: {text}", place.file, place.line));
     });
-    watch_variables(&mut engine, Variables::new(&options.limits));
+    let variables = Arc::new(Variables::new(&options.limits));
+    crate::fields::assignment::register(&mut engine, variables.clone());
+    watch_variables(&mut engine, variables);
     engine
 }
 
@@ -417,7 +419,7 @@ fn count_operations(engine: &mut Engine, limit: u64, interrupt: Interrupt) {
 /// shared cell, and locks the cell while a method runs on it. These types are plain values, so this hook returns a copy
 /// of the value instead of the cell. The hook also checks the size limits of variables.
 #[allow(deprecated, reason = "on_var is not deprecated, only marked as volatile; the version of rhai is pinned")]
-fn watch_variables(engine: &mut Engine, variables: Variables) {
+fn watch_variables(engine: &mut Engine, variables: Arc<Variables>) {
     engine.on_var(move |name, _, context| {
         let Some(value) = context.scope().get(name) else { return Ok(None) };
         variables.check(name, value, &context)?;

@@ -1,22 +1,12 @@
-//! Functions of strings that stop at a limit. Rhai's own make their whole result before it is measured, and that may be
+//! Splits strings, and stops at the limit. Rhai's functions make their whole result before it is measured, which may be
 //! many times the limit. Also `trim`, which in Rhai returns nothing, so that any two trimmed texts are equal.
 
 use rhai::{Array, Dynamic, Engine, EvalAltResult, ImmutableString, Position};
 
 use crate::errors::Fallible;
 
-/// Replaces Rhai's functions. `longest`: the limit for strings [bytes]; `elements`: that for arrays.
-pub(super) fn register(engine: &mut Engine, longest: usize, elements: usize) {
-    engine.register_fn("replace", move |text: &mut ImmutableString, old: &str, new: &str| -> Fallible<()> {
-        let more = text.matches(old).count().saturating_mul(new.len().saturating_sub(old.len()));
-        if text.len().saturating_add(more) > longest {
-            return Err(too_large("Length of string"));
-        }
-        if !text.is_empty() {
-            *text = text.replace(old, new).into();
-        }
-        Ok(())
-    });
+/// Replaces Rhai's functions. `elements` is the limit for arrays.
+pub(super) fn register(engine: &mut Engine, elements: usize) {
     engine.register_fn("trim", |text: &mut ImmutableString| {
         *text = text.trim().into();
         text.clone()
@@ -35,10 +25,9 @@ pub(super) fn register(engine: &mut Engine, longest: usize, elements: usize) {
 
 fn array(values: &mut dyn Iterator<Item = Dynamic>, maximum: usize) -> Fallible<Array> {
     let all: Array = values.take(maximum.saturating_add(1)).collect();
-    if all.len() > maximum { Err(too_large("Size of array/BLOB")) } else { Ok(all) }
-}
-
-/// The error with which Rhai reports a limit.
-fn too_large(what: &str) -> Box<EvalAltResult> {
-    EvalAltResult::ErrorDataTooLarge(what.into(), Position::NONE).into()
+    if all.len() > maximum {
+        // Rhai reports the limit with this error.
+        return Err(EvalAltResult::ErrorDataTooLarge("Size of array/BLOB".into(), Position::NONE).into());
+    }
+    Ok(all)
 }

@@ -142,14 +142,12 @@ impl Closures {
     pub fn add(&mut self, role: Role, name: &str, closure: &FnPtr, given_at: Place) -> Fallible<()> {
         let ast = &self.program.ast;
         if !ast.iter_functions().any(|function| function.name == closure.fn_name()) {
-            return Err(Problem::new("this function is defined in a module, not in the script itself")
-                .hint("write the closure directly in the call; it may call functions that the script defines")
-                .into());
+            return Err(defined_in_module().into());
         }
         if let Some(problem) = wrong_parameters(ast, closure, role.parameters()) {
             return Err(problem.into());
         }
-        let closure = detached(closure)?;
+        let closure = detached(closure, ast)?;
         self.functions.insert((role, name.to_owned()), Registered { closure, given_at, was_called: Arc::default() });
         Ok(())
     }
@@ -391,15 +389,34 @@ fn innermost(error: &EvalAltResult) -> &EvalAltResult {
 }
 
 /// A closure with copies of the variables that it captures.
-fn detached(closure: &FnPtr) -> Fallible<FnPtr> {
-    let mut alone = closure.clone();
-    let captured: Vec<Dynamic> = closure.iter_curry().map(copied).collect::<Fallible<_>>()?;
-    alone.set_curry(captured);
+///
+/// A closure also keeps the imports, the constants and the functions of the running script, whose hooks need the host.
+/// So it is made anew from `ast`, the script without hooks.
+fn detached(closure: &FnPtr, ast: &AST) -> Fallible<FnPtr> {
+    let mut alone = match ast.iter_fn_def().find(|function| function.name == closure.fn_name()) {
+        Some(function) => FnPtr::from(function.clone()),
+        None if closure.is_anonymous() => unavailable_closure()?,
+        None => FnPtr::new(closure.fn_name())?,
+    };
+    for captured in closure.iter_curry() {
+        alone.add_curry(copied(captured, ast)?);
+    }
     Ok(alone)
 }
 
+/// Stands for a module's closure in a captured variable. That is an error only if it is called.
+#[allow(deprecated, reason = "from_fn is not deprecated, only marked as volatile; the version of rhai is pinned")]
+fn unavailable_closure() -> Fallible<FnPtr> {
+    FnPtr::from_fn("closure", |_, _| Err(defined_in_module().into()))
+}
+
+fn defined_in_module() -> Problem {
+    Problem::new("this function is defined in a module, not in the script itself")
+        .hint("write the closure directly in the call; it may call functions that the script defines")
+}
+
 /// A value without shared cells.
-fn copied(value: &Dynamic) -> Fallible<Dynamic> {
+fn copied(value: &Dynamic, ast: &AST) -> Fallible<Dynamic> {
     let value = value.flatten_clone();
     if value.is::<Cluster>() || value.is::<Handle>() {
         let what = if value.is::<Cluster>() { "the cluster" } else { "a process" };
@@ -408,13 +425,13 @@ fn copied(value: &Dynamic) -> Fallible<Dynamic> {
             .into());
     }
     if let Some(inner) = value.read_lock::<FnPtr>() {
-        return Ok(Dynamic::from(detached(&inner)?));
+        return Ok(Dynamic::from(detached(&inner, ast)?));
     }
     if let Some(items) = value.read_lock::<Array>() {
-        return Ok(items.iter().map(copied).collect::<Fallible<Array>>()?.into());
+        return Ok(items.iter().map(|item| copied(item, ast)).collect::<Fallible<Array>>()?.into());
     }
     if let Some(fields) = value.read_lock::<Map>() {
-        let fields = fields.iter().map(|(name, field)| Ok((name.clone(), copied(field)?)));
+        let fields = fields.iter().map(|(name, field)| Ok((name.clone(), copied(field, ast)?)));
         return Ok(fields.collect::<Fallible<Map>>()?.into());
     }
     if value.is::<Object>() || to_json(&value).is_ok() {

@@ -312,3 +312,35 @@ fn a_reconcile_of_many_requests_makes_each_once() {
         assert_eq!(text.matches(line).count(), 1, "{line}\n{text}");
     }
 }
+
+#[test]
+fn a_controller_calls_the_closures_and_functions_that_it_captures() {
+    let text = well(
+        r#"cluster(#{ nodes: 1 });
+        fn is_mine(object) { object.name == "mine" }
+        let tools = #{ test: is_mine, name: |object| object.metadata.name };
+        controller("mine", #{ watch: "configmaps", namespace: "default", reconcile: |key, cache, api| {
+            let object = cache.get("configmaps", key);
+            let test = tools.test;
+            let name = tools.name;
+            if object != () && test.call(object) { log(`found ${name.call(object)}`); }
+        } });
+        kubectl("create configmap mine");
+        run_for("5s");"#,
+    );
+    assert!(text.contains("[controller/mine] found mine"), "{text}");
+}
+
+#[test]
+fn a_captured_closure_of_a_module_fails_only_if_a_controller_calls_it() {
+    let run = |reconcile: &str| {
+        let start = "import \"tools\" as tools;\nlet made = tools::make();\n";
+        let text = start.to_owned() + with("", reconcile, "kubectl(\"create configmap a\"); run_for(\"5s\");").as_str();
+        crate::tests::run_with_file("tools.rhai", "fn make() { #{ size: 2, double: |n| 2 * n } }", &text)
+    };
+    assert_eq!(run("log(`${made.size}`);").exit_code(), 0);
+
+    let failed = run("let double = made.double; double.call(1);");
+    let reports = String::from_iter(failed.reports.iter().map(|report| report.render(false)));
+    assert!(reports.contains("this function is defined in a module"), "{reports}\n{}", failed.transcript.text());
+}

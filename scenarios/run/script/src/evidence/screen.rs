@@ -65,8 +65,10 @@ impl OriginalTexts {
                 Some(ASTNode::Expr(Expr::StringConstant(text, _))) => texts.add_text(text),
                 Some(ASTNode::Expr(Expr::IntegerConstant(number, _))) => texts.add_text(&number.to_string()),
                 Some(ASTNode::Expr(Expr::Map(entries, _))) => {
-                    for (key, _) in &entries.0 {
-                        texts.add_text(&key.name);
+                    // Rhai keeps all keys in this map, and also the constant values, which the walk does not reach.
+                    for (key, constant) in &entries.1 {
+                        texts.add_text(key);
+                        texts.add_value(constant);
                     }
                 }
                 _ => {}

@@ -3,11 +3,12 @@
 use rhai::{ASTFlags, BinaryExpr, Expr, Position};
 
 /// A property, an index or a call of a method.
+#[derive(Clone)]
 pub(super) struct Link {
     pub content: Expr,
     /// Whether it is written with `?`.
     pub is_optional: bool,
-    is_index: bool,
+    pub is_index: bool,
     pub position: Position,
 }
 
@@ -19,6 +20,14 @@ impl Link {
             Expr::StringConstant(..) | Expr::IntegerConstant(..) | Expr::Variable(..) => Some(self.content.clone()),
             _ => None,
         }
+    }
+}
+
+/// Whether the owner of a field can be looked at without evaluating or copying it.
+pub(crate) fn is_in_scope(owner: &Expr) -> bool {
+    match owner {
+        Expr::Variable(variable, ..) => variable.2.is_empty(),
+        other => matches!(other, Expr::ThisPtr(_)),
     }
 }
 

@@ -6,8 +6,10 @@
 //! * `types` – the schemas; `omitted` – what an omitted field stands for; `words` – the values that fields can have.
 //! * `comparison` – comparisons whose result does not depend on the cluster.
 //! * `rewrite`, `chain` – put hooks around the reads and comparisons of a script. `functions::field_reads` runs them.
+//! * `assignment` – the hook for an assignment to an element of a map or an array.
 
-mod chain;
+pub(crate) mod assignment;
+pub(crate) mod chain;
 pub(crate) mod comparison;
 mod omitted;
 pub(crate) mod rewrite;

@@ -11,7 +11,8 @@ use rhai::{AST, ASTNode, CustomExpr, Dynamic, Engine, Expr, FnCallExpr, Immutabl
 use rhai::{ScriptFuncDef, Shared, Stmt, StmtBlock};
 
 use super::Site;
-use super::chain::{self, Link};
+use super::assignment::{ASSIGNMENT, Assignment};
+use super::chain::{self, Link, is_in_scope};
 use super::comparison::Comparison;
 use crate::effects::freshness::list_uses;
 use crate::evidence::code::write_code;
@@ -169,7 +170,15 @@ impl Rewriter {
             }
             Stmt::FnCall(call, _) => self.rewrite_all(call.args.iter_mut()),
             Stmt::Var(parts, ..) => self.rewrite(&mut parts.1),
-            Stmt::Assignment(parts) => self.rewrite(&mut parts.1.rhs),
+            Stmt::Assignment(parts) => {
+                let (operator, sides) = &mut **parts;
+                self.rewrite(&mut sides.rhs);
+                if let Some(assignment) = Assignment::read(&sides.lhs, operator) {
+                    let inputs = std::iter::once(sides.rhs.take()).chain(assignment.list_keys()).collect();
+                    let hook = make_hook(ASSIGNMENT, inputs, Dynamic::from(assignment), sides.lhs.start_position());
+                    *statement = Stmt::Expr(hook.into());
+                }
+            }
             Stmt::Block(block) => self.rewrite_statements(block.statements_mut()),
             Stmt::Expr(value) | Stmt::Return(Some(value), ..) | Stmt::BreakLoop(Some(value), ..) => self.rewrite(value),
             _ => {}
@@ -289,14 +298,6 @@ fn hook_statement(statement: &mut Stmt) {
     };
     let position = value.position();
     *value = make_hook(STATEMENT, vec![value.take()], Dynamic::UNIT, position);
-}
-
-/// Whether the owner of a field can be looked at without evaluating or copying it.
-pub(crate) fn is_in_scope(owner: &Expr) -> bool {
-    match owner {
-        Expr::Variable(variable, ..) => variable.2.is_empty(),
-        other => matches!(other, Expr::ThisPtr(_)),
-    }
 }
 
 fn needs_hooks(ast: &AST) -> bool {

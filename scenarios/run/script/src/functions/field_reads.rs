@@ -2,19 +2,20 @@
 
 use std::any::TypeId;
 
-use rhai::{Array, Dynamic, Engine, EvalContext, Expr, Expression, ImmutableString, Map, NativeCallContext, Position};
+use rhai::{Array, Dynamic, Engine, EvalContext, Expr, Expression, ImmutableString, Map, Module};
+use rhai::{NativeCallContext, Position};
 use simulation::hints::is_slip;
 
 use super::logic::{run_junction, run_negation, run_output_use};
+use super::readers::add_reader;
 use crate::convert::to_script;
 use crate::effects::freshness::Uses;
 use crate::errors::{Fallible, Place, Problem};
 use crate::evidence::missing::report_missing;
 use crate::evidence::{Evidence, hide_in_literals};
+use crate::fields::chain::is_in_scope;
 use crate::fields::comparison::{Comparison, Evaluation, compare};
-use crate::fields::rewrite::{
-    BEGINNING, BODY, COMPARE, JUNCTION, NEGATION, OUTPUT_USE, OWNER, READ, STATEMENT, is_in_scope,
-};
+use crate::fields::rewrite::{BEGINNING, BODY, COMPARE, JUNCTION, NEGATION, OUTPUT_USE, OWNER, READ, STATEMENT};
 use crate::fields::types::Type;
 use crate::fields::{Doubt, Site};
 use crate::host::{Host, Shared, borrow};
@@ -106,14 +107,16 @@ fn register_sources(engine: &mut Engine, shared: &Shared) {
 fn register_lookups(engine: &mut Engine, shared: &Shared) {
     let map_and_name = [TypeId::of::<Map>(), TypeId::of::<ImmutableString>()];
     let host = shared.clone();
-    engine.register_raw_fn("contains", map_and_name, move |context, args| {
-        Ok(look_up(&host, &context, args, |_| ()).is_ok())
+    let mut module = Module::new();
+    add_reader(&mut module, "contains", map_and_name, move |context, args| {
+        Ok(look_up(&host, context, args, |_| ()).is_ok().into())
     });
 
     let host = shared.clone();
-    engine.register_raw_fn("get", map_and_name, move |context, args| {
-        Ok(look_up(&host, &context, args, Dynamic::clone).unwrap_or_else(Type::to_missing))
+    add_reader(&mut module, "get", map_and_name, move |context, args| {
+        Ok(look_up(&host, context, args, Dynamic::clone).unwrap_or_else(Type::to_missing))
     });
+    engine.register_global_module(module.into());
 
     let host = shared.clone();
     engine.register_raw_fn("contains", [TypeId::of::<Array>(), TypeId::of::<()>()], move |_, args| {

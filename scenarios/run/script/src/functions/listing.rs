@@ -3,14 +3,15 @@
 //! Where a script only filters, counts or tests a list (see `chains`), it gets a [`Listing`], which caches the results
 //! of predicates; everywhere else an array. Both give the same results, in the same order, with the same errors.
 //!
-//! Models: rhai 1.27 src/packages/array_basic.rs (`filter`, `all`, `some`, `map`), for the arguments of the closures.
+//! Models: rhai 1.28 src/packages/array_basic.rs (`filter`, `all`, `some`, `map`), for the arguments of the closures.
 
 use std::any::TypeId;
 use std::sync::{Arc, Mutex};
 
-use rhai::{Array, Dynamic, Engine, FnPtr, NativeCallContext};
+use rhai::{Array, Dynamic, Engine, FnPtr, Module, NativeCallContext};
 use simulation::session::stored::StoredKey;
 
+use super::readers::add_reader;
 use crate::errors::Fallible;
 use crate::evidence::Evidence;
 use crate::host::{Shared, borrow, text};
@@ -42,14 +43,15 @@ pub(crate) fn register(engine: &mut Engine, host: &Shared) {
     }
     type Method = fn(&NativeCallContext<'_>, &Shared, Args<'_, '_>) -> Fallible<Dynamic>;
     let methods: [(&str, Method); 4] = [("filter", filter), ("all", all), ("some", some), ("map", map)];
+    let mut module = Module::new();
     for (name, method) in methods {
         for list in [TypeId::of::<Listing>(), TypeId::of::<Array>()] {
             let host = host.clone();
-            engine.register_raw_fn(name, [list, TypeId::of::<FnPtr>()], move |context, args| {
-                method(&context, &host, args)
-            });
+            let types = [list, TypeId::of::<FnPtr>()];
+            add_reader(&mut module, name, types, move |context, args| method(context, &host, args));
         }
     }
+    engine.register_global_module(module.into());
 }
 
 /// The list as the result of the current call: a listing, or an array if one is needed.

@@ -30,7 +30,9 @@ pub(super) fn register_searches(engine: &mut Engine, shared: &Shared) {
             let result = search(&text, &part);
             Ok(borrow(&host).evidence.attach(result, Evidence::Search { method, result, operands }))
         };
-        let function = RhaiFunc::Pure { func: Arc::new(run), has_context: false, is_pure: true, is_volatile: true };
+        let func = Arc::new(run);
+        let function =
+            RhaiFunc::Pure { func, has_context: false, is_pure: true, const_compat: false, is_volatile: true };
         FuncRegistration::new(method).set_into_module_raw(&mut module, [TypeId::of::<ImmutableString>(); 2], function);
     }
     engine.register_global_module(module.into());

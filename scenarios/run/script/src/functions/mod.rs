@@ -39,6 +39,7 @@ mod portions;
 mod programs;
 mod prose;
 mod quantities;
+mod readers;
 mod real_controllers;
 mod render;
 mod requests;

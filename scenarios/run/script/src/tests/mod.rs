@@ -3,6 +3,7 @@
 mod access;
 mod admission;
 mod api;
+mod assignment;
 mod assumption;
 mod budget;
 mod capacity;
