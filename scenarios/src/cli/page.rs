@@ -63,8 +63,10 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandE
     let bytes = files::bytes(path, files::MAX_FILE).map_err(|error| cannot(error.into()))?;
     let text = String::from_utf8(bytes)
         .map_err(|_| cannot(CommandError::user("it is not text in UTF-8; save it as UTF-8")))?;
-    let (page, outputs) = with_outputs(run, &text).map_err(cannot)?;
-    let new = page::update(&page, &outputs, &run.list_generated());
+    // The file is not decoded, because it keeps its byte-order mark and its line ends.
+    let (mark, body) = text.split_at(text.len() - text.trim_start_matches('\u{feff}').len());
+    let (page, outputs) = with_outputs(run, body).map_err(cannot)?;
+    let new = format!("{mark}{}", page::update(&page, &outputs, &run.list_generated()));
     if new == text {
         return Ok(false);
     }

@@ -116,3 +116,18 @@ fn no_script_is_written_that_cannot_reach_its_bases() {
     folder.run("import overlays/live -o lab.rhai").ends(0);
     folder.run("run lab.rhai").ends(0).says("live-shop");
 }
+
+#[test]
+fn a_saved_secret_in_utf_16_is_hidden_or_not_read() {
+    let folder = Folder::new("wide-secret");
+    let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: db, uid: a}\ndata: {key: dHVsaXAtdHVsaXA=}\n";
+    for (name, mark) in [("marked.yaml", "\u{feff}"), ("unmarked.yaml", "")] {
+        let wide: Vec<u8> = format!("{mark}{secret}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        fs::write(folder.0.join(name), wide).unwrap();
+    }
+    folder.write("a.md", "# A\n\n```sh\ncat marked.yaml\ncat unmarked.yaml\n```\n");
+
+    folder.run("run a.md --out out").says("name: db").says("UTF-16 without a byte-order mark");
+    let transcript = folder.read("out/transcript.txt").replace('\0', "");
+    assert!(!transcript.contains("dHVsaXAtdHVsaXA"), "{transcript}");
+}

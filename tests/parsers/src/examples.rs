@@ -67,7 +67,7 @@ pub fn page() -> Vec<String> {
 
 pub fn yaml() -> Vec<String> {
     let mut documents = found(&["docs/guides", "scripts/lab"], r"```yaml\n([^`]*)```");
-    documents.extend(literals(&["scenarios/clients/api/src/yaml.rs"], r#""((?:[^"\\\n]|\\.)*: (?:[^"\\\n]|\\.)*)""#));
+    documents.extend(literals(&["engine/go/src/yaml/mod.rs"], r#""((?:[^"\\\n]|\\.)*: (?:[^"\\\n]|\\.)*)""#));
     documents
 }
 

@@ -62,7 +62,7 @@ impl Metrics {
         let mut is_used = false;
         for (number, line) in (1..).zip(text.split_inclusive('\n')) {
             let locate = |defect| describe(defect, Place::line_in_words(path, number));
-            let content = line.trim().trim_start_matches('\u{feff}');
+            let content = line.trim();
             if content.is_empty() || content.starts_with('#') {
                 continue;
             }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
-use inputs::files::{Folder, PROJECT_FILE, UserFiles, without_dots};
+use inputs::files::{Folder, PROJECT_FILE, UserFiles, decode_lossy, without_dots};
 use serde_json::{Map, Value};
 use simulation::project::ProjectFile;
 use simulation::spec;
@@ -56,10 +56,9 @@ impl Project {
 
     /// Whether tables `[images."NAME"]` can be appended: not to UTF-16, nor if `images` is a file or an inline table.
     pub fn takes_images(&self) -> bool {
-        let Ok(text) = str::from_utf8(self.content.as_deref().unwrap_or_default()) else { return false };
-        let has_tables =
-            text.lines().any(|line| line.trim_start_matches(['\u{feff}', ' ', '\t']).starts_with("[images"));
-        !text.contains('\0') && (has_tables || !self.sets_any(&["images"]))
+        let content = self.content.as_deref().unwrap_or_default();
+        let has_tables = decode_lossy(content).lines().any(|line| line.trim_start().starts_with("[images"));
+        str::from_utf8(content).is_ok() && (has_tables || !self.sets_any(&["images"]))
     }
 
     /// Creates the file, or appends the tables of images to it. Returns its path if it has changed.

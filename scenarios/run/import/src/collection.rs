@@ -19,6 +19,7 @@ use crate::old_versions;
 use crate::secrets::SecretValues;
 use crate::source::{File, Sink};
 use crate::stream::{Document, Stream};
+use crate::text::decode_marked;
 use crate::times::Times;
 use crate::value::{created, group, kind, map_at, name, text, uid};
 
@@ -73,7 +74,7 @@ pub(crate) struct Collected {
 impl Sink for Collection {
     fn file(&mut self, file: File) -> Result<(), String> {
         let File { name, content, named } = file;
-        let text = match text_of(content) {
+        let text = match decode_marked(content) {
             Ok(text) => text,
             Err(why) if named => return Err(format!("{name}: {why}")),
             Err(_) => {
@@ -250,16 +251,6 @@ fn leave_out_undefined(manifests: &mut Vec<Value>, cluster: &Cluster, left_out: 
         !stays
     };
     manifests.extract_if(.., is_undefined).collect()
-}
-
-/// The text of a file; the error is a phrase.
-pub(crate) fn text_of(mut content: Vec<u8>) -> Result<String, String> {
-    let is_utf16 = content.starts_with(&[0xFF, 0xFE]) || content.starts_with(&[0xFE, 0xFF]);
-    if is_utf16 && content.len() % 2 == 1 {
-        // A file that was cut off within a character; what is missing is reported later.
-        content.pop();
-    }
-    crate::text::decode_marked(content)
 }
 
 /// Typed lists of client-go have items without kind and apiVersion.

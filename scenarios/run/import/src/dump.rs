@@ -8,10 +8,11 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::Value;
 
-use crate::collection::{complete_items, is_saved, text_of};
+use crate::collection::{complete_items, is_saved};
 use crate::secrets::{SecretValues, each_secret, values};
 use crate::source::{self, File, Sink};
 use crate::stream::{Document, Stream};
+use crate::text::decode_marked;
 use crate::times::Times;
 use crate::value::{kind, list};
 
@@ -51,6 +52,11 @@ impl Dump {
         let file = File { name: name.to_owned(), content: content.to_vec(), named: false };
         source::unpack(file, &mut dump).map_err(DumpError)?;
         Ok(dump)
+    }
+
+    /// Whether a file is compressed or an archive, so that its bytes do not show its words.
+    pub fn is_packed(content: &[u8]) -> bool {
+        source::packing(content) != (false, false)
     }
 
     /// Whether a saved cluster has anything from this file.
@@ -152,7 +158,7 @@ impl Part {
 impl Sink for Dump {
     fn file(&mut self, file: File) -> Result<(), String> {
         let File { name, content, .. } = file;
-        let Ok(text) = text_of(content) else { return Ok(()) };
+        let Ok(text) = decode_marked(content) else { return Ok(()) };
         if name.ends_with("timestamp") && Times::default().gathered(&text) {
             self.parts.push(Part::Time { name, text });
             return Ok(());

@@ -33,7 +33,7 @@ pub struct Page {
 impl Page {
     /// Reads a page. Only directives can be wrong; all of their errors are returned.
     pub fn parse(text: &str) -> Result<Page, Vec<DirectiveError>> {
-        let cleaned = Cleaned::new(text.strip_prefix('\u{feff}').unwrap_or(text));
+        let cleaned = Cleaned::new(text);
         let reading = Reading::new(&cleaned);
         let mut steps = steps::of(&reading)?;
         place::set(&mut steps, &reading);

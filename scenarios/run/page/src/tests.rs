@@ -92,7 +92,7 @@ fn markup_between_indented_lines_is_read_as_it_is() {
 fn saved_forms_of_a_file_are_read_alike() {
     let page = "# Title\n\n```sh\nkubectl get pods\n```\n\n```\nNAME\n```\n";
     let expected = Page::parse(page).unwrap().steps;
-    for text in [format!("\u{feff}{page}"), page.replace('\n', "\r\n"), page.trim_end().into()] {
+    for text in [page.replace('\n', "\r\n"), page.trim_end().into()] {
         assert_eq!(Page::parse(&text).unwrap().steps, expected);
     }
 }

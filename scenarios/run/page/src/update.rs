@@ -29,10 +29,10 @@ const ELISION: &str = "...";
 /// in which only programs write, or equal what it has printed. Others may be typed. They stay, and the outputs of the
 /// block are written below it.
 pub fn update(page: &Page, outputs: &[(usize, String)], generated: &Generated) -> String {
-    let body = page.text.strip_prefix('\u{feff}').unwrap_or(&page.text);
-    let mut text = page.text[..page.text.len() - body.len()].to_owned();
+    let body = page.text.as_str();
+    let mut text = String::new();
     let mut from = 0;
-    for (range, new) in &replacements(page, body, outputs, generated) {
+    for (range, new) in &replacements(page, outputs, generated) {
         text.push_str(&body[from..range.start]);
         text.push_str(new);
         from = range.end;
@@ -49,7 +49,7 @@ pub struct Edit {
 
 /// What [`update`] changes in a page that ends with a line end, in the order of the page.
 pub fn edits(page: &Page, outputs: &[(usize, String)], generated: &Generated) -> Vec<Edit> {
-    let body = page.text.strip_prefix('\u{feff}').unwrap_or(&page.text);
+    let body = page.text.as_str();
     let lines = Lines::new(body);
     let number = |at: usize| if at == body.len() { lines.count() + 1 } else { lines.number(at) };
     let edit = |(range, text): (Range<usize>, String)| match number(range.start) {
@@ -60,16 +60,12 @@ pub fn edits(page: &Page, outputs: &[(usize, String)], generated: &Generated) ->
         }
         line => Edit { lines: line..number(range.end), text },
     };
-    replacements(page, body, outputs, generated).into_iter().map(edit).collect()
+    replacements(page, outputs, generated).into_iter().map(edit).collect()
 }
 
-/// What replaces which bytes of a page's text without its byte order mark, in their order.
-fn replacements(
-    page: &Page,
-    body: &str,
-    outputs: &[(usize, String)],
-    generated: &Generated,
-) -> Vec<(Range<usize>, String)> {
+/// What replaces which bytes of a page's text, in their order.
+fn replacements(page: &Page, outputs: &[(usize, String)], generated: &Generated) -> Vec<(Range<usize>, String)> {
+    let body = page.text.as_str();
     let cleaned = Cleaned::new(body);
     let reading = Reading::new(&cleaned);
     let mut vocabulary = reading.vocabulary.clone();

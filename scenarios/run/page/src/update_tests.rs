@@ -40,7 +40,7 @@ fn a_new_output_stands_between_commands_with_prompts() {
 
 #[test]
 fn what_surrounds_a_block_is_kept() {
-    let page = "\u{feff}1. a\r\n\r\n   ```sh\r\n   ls  \r\n   ```\r\n";
+    let page = "1. a\r\n\r\n   ```sh\r\n   ls  \r\n   ```\r\n";
     assert_eq!(updated(page, &["x\n\ny"]), format!("{page}\r\n   ```text\r\n   x\r\n\r\n   y\r\n   ```\r\n"));
     let quote = "> ```sh\n> ls\n> ```\n";
     assert_eq!(updated(quote, &["x\n\ny"]), format!("{quote}>\n> ```text\n> x\n>\n> y\n> ```\n"));

@@ -23,7 +23,7 @@ fn read_heading(step: &Step) -> Option<String> {
 
 /// The first sentence of the comment above the code. It may go on in the next line, unless that begins with a capital.
 fn read_comment(text: &str) -> Option<String> {
-    let mut text = text.trim_start_matches('\u{feff}').trim_start();
+    let mut text = text.trim_start();
     if text.starts_with("#!") {
         text = text.split_once('\n')?.1.trim_start();
     }
@@ -59,7 +59,7 @@ mod tests {
     fn the_title_is_the_first_sentence_above_the_code() {
         for (text, title) in [
             ("// What if etcd stops? Nothing is stored.\ncluster();", Some("What if etcd stops?")),
-            ("\u{feff}\r\n// ----\r\n// A drain waits for\r\n// `web`.\r\n// more", Some("A drain waits for web")),
+            ("\r\n// ----\r\n// A drain waits for\r\n// `web`.\r\n// more", Some("A drain waits for web")),
             ("#!/usr/bin/env wavetank\n/*\n * 2. Update to 1.27\n * Second line */", Some("2. Update to 1.27")),
             ("cluster(); // three nodes", None),
             ("//\ncluster();", None),

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
 use clap::Args;
-use inputs::files::UserFiles;
+use inputs::files::{UserFiles, decode_lossy};
 use script::console::{Action, Console, Input, Pace, Record, Reply, Source, Start};
 use simulation::transcript::{Kind, Line};
 use wavetank_engine::kernel::hash_bytes;
@@ -113,7 +113,7 @@ fn unreadable_input(error: std::io::Error) -> CommandError {
 fn read_lines(console: &mut Console) -> Result<(), CommandError> {
     for line in std::io::stdin().lock().split(b'\n') {
         let line = line.map_err(unreadable_input)?;
-        let line = String::from_utf8_lossy(&line).trim_start_matches('\u{feff}').trim_end_matches('\r').to_owned();
+        let line = decode_lossy(&line).trim_end_matches('\r').to_owned();
         print(&text(&Reply::of(Kind::Command, &format!("{}{line}", console.prompt().unwrap_or_else(|| "$ ".into())))));
         let recorded = console.record().inputs.len();
         let reply = console.input(Input::Line(line));

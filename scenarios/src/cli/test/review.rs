@@ -1,11 +1,12 @@
 //! `--review`: asks whether to accept a change. Answers are lines of standard input, so a pipe can give them too.
 
-use std::io::{self, IsTerminal};
+use std::io::{self, BufRead, IsTerminal};
 use std::path::Path;
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 
 use diagnostics::PathText;
+use inputs::files::decode_lossy;
 use script::Interrupt;
 
 use super::console::{Console, indented};
@@ -63,7 +64,7 @@ impl<'a> Review<'a> {
 
     /// `None` at the end of the input, and after a signal.
     fn answer(&self) -> Option<String> {
-        let answer = self.read_line().map(|line| line.trim_start_matches('\u{feff}').trim().to_lowercase());
+        let answer = self.read_line().map(|line| decode_lossy(&line).trim().to_lowercase());
         if answer.is_none() || !io::stdin().is_terminal() {
             self.console.say(&format!("{}\n", answer.as_deref().unwrap_or_default()));
         }
@@ -71,9 +72,9 @@ impl<'a> Review<'a> {
     }
 
     /// Reads on another thread, because Ctrl-C does not end a read.
-    fn read_line(&self) -> Option<String> {
+    fn read_line(&self) -> Option<Vec<u8>> {
         let (sender, receiver) = channel();
-        thread::Builder::new().spawn(move || sender.send(io::stdin().lines().next())).ok()?;
+        thread::Builder::new().spawn(move || sender.send(io::stdin().lock().split(b'\n').next())).ok()?;
 
         while self.signal.signal().is_none() {
             match receiver.recv_timeout(POLL) {

@@ -85,7 +85,7 @@ fn a_copy_in_any_format_has_no_value_and_gives_the_same_cluster() {
     for original in [
         list.to_string().into_bytes(),
         api::yaml_text(&list).into_bytes(),
-        api::yaml_text(&list).encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        format!("\u{feff}{}", api::yaml_text(&list)).encode_utf16().flat_map(u16::to_le_bytes).collect(),
         format!("$ echo {VALUE}\n# {VALUE}\n{}", stream.join("---\n")).into_bytes(),
         format!("{typed}\n{}", objects()[0]).into_bytes(),
         gzip(list.to_string().as_bytes()),

@@ -76,7 +76,7 @@ impl Original {
         let entry = files.disk().entry(&input.real, Links::Follow);
         let executable = matches!(entry, Some(Entry::File { executable: true, .. }));
         let generates =
-            kubectl::KUSTOMIZATIONS.contains(&&*name) && String::from_utf8_lossy(&content).contains("secretGenerator");
+            kubectl::KUSTOMIZATIONS.contains(&&*name) && super::decode_lossy(&content).contains("secretGenerator");
         let secrets =
             if generates || dump.as_ref().is_some_and(Dump::has_secrets) { Secrets::Kept } else { Secrets::None };
 

@@ -14,7 +14,7 @@ use host_files::{Entry, Links};
 use import::text::{decode, decode_marked};
 use import::{Dump, SecretValues};
 
-use super::secrets::without_stored_secrets;
+use super::secrets::{check_text, without_stored_secrets};
 use super::{MAX_FILE, Refusal, Role, UserFiles};
 
 /// Maximum number of links to folders that a walk passes in a row. A few of them can make very many paths.
@@ -87,6 +87,8 @@ impl Folder {
     fn without_secrets(&self, path: &Path, real: &Path, limit: u64) -> Result<Vec<u8>, Refusal> {
         let name = path.to_text();
         let content = self.files.content(real, limit)?;
+        // What is recorded may be copied for a sweep.
+        check_text(&name, &content)?;
         self.record(path, real, Role::File);
 
         if let Some(saved) = self.files.saved_cluster.as_ref().filter(|saved| saved.files().contains(real)) {

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use host_files::{Disk, Entry, Links, RealDisk};
-pub use import::text::{decode, not_text};
+pub use import::text::{decode, decode_lossy, decode_marked, not_text};
 pub use kubectl::MISSING;
 
 pub use self::copies::{Copied, Secrets, common_folder, copies};
@@ -220,7 +220,7 @@ pub fn restore_line_ends(name: &str, content: Vec<u8>) -> Vec<u8> {
     if !is_script {
         return content;
     }
-    decode(content.clone()).map_or(content, String::into_bytes)
+    decode(&content).map_or(content, String::into_bytes)
 }
 
 impl fmt::Debug for UserFiles {

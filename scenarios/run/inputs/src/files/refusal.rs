@@ -31,6 +31,8 @@ pub enum Refusal {
     TooLarge(u64),
     /// The terminal has its maximum of files.
     TooMany,
+    /// A manifest that is not text, with the cause.
+    NotText(String),
     /// A file of the saved cluster in which the values of Secrets cannot be found.
     Damaged(DumpError),
     /// Another error of the operating system.
@@ -59,7 +61,7 @@ impl fmt::Display for Refusal {
             Refusal::TooLarge(limit) => write!(f, "it has more than {limit} bytes"),
             Refusal::TooMany => f.write_str("the folder has too many files; move the script into a smaller folder"),
             Refusal::Damaged(why) => write!(f, "the values of its Secrets cannot be removed: {why}"),
-            Refusal::System(why) => f.write_str(why),
+            Refusal::NotText(why) | Refusal::System(why) => f.write_str(why),
         }
     }
 }

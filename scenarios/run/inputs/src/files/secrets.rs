@@ -1,5 +1,6 @@
 //! Recognises a saved cluster by its content, in a file that `from` does not name.
 
+use import::text::{decode_lossy, decode_marked};
 use import::{Dump, SecretValues, may_have_objects};
 
 use super::Refusal;
@@ -7,7 +8,16 @@ use super::Refusal;
 /// Programs, pages, recordings and snapshots may quote a Secret, but are no saved objects.
 const SOURCES: [&str; 9] =
     [".adoc", ".asciidoc", ".markdown", ".mdx", ".py", ".recording", ".rhai", ".sh", ".snapshot"];
-const GZIP: [u8; 2] = [0x1F, 0x8B];
+const MANIFESTS: [&str; 3] = [".json", ".yaml", ".yml"];
+
+/// Refuses a manifest that is not text, such as UTF-16 without a byte-order mark. Its Secrets could not be found, and
+/// `cat` would show them.
+pub(super) fn check_text(name: &str, content: &[u8]) -> Result<(), Refusal> {
+    if MANIFESTS.iter().any(|ending| name.ends_with(ending)) && !Dump::is_packed(content) {
+        decode_marked(content).map_err(Refusal::NotText)?;
+    }
+    Ok(())
+}
 
 /// The content without the values of its Secrets, if a cluster has stored one of them.
 pub(super) fn without_stored_secrets(name: &str, content: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
@@ -34,9 +44,8 @@ fn parse_if(name: &str, content: &[u8], is_candidate: fn(&str) -> bool) -> Resul
         return Ok(None);
     }
 
-    // Without its zeros, UTF-16 has the same words.
-    let text = String::from_utf8_lossy(content).replace('\0', "");
-    let may_have_secret = content.starts_with(&GZIP) || text.contains("Secret") && is_candidate(&text);
+    let text = decode_lossy(content);
+    let may_have_secret = Dump::is_packed(content) || text.contains("Secret") && is_candidate(&text);
     if !may_have_secret {
         return Ok(None);
     }

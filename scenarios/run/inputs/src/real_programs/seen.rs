@@ -207,8 +207,8 @@ pub fn digest(bytes: &[u8]) -> String {
 
 /// The same for all encodings and line ends of a text, which a checkout may change.
 pub fn file_digest(content: &[u8]) -> String {
-    match import::text::decode(content.to_vec()) {
-        Ok(text) => digest(text.replace("\r\n", "\n").as_bytes()),
+    match import::text::decode(content) {
+        Ok(text) => digest(text.as_bytes()),
         Err(_) => digest(content),
     }
 }

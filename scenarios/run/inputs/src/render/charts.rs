@@ -337,7 +337,7 @@ fn fits(found: &str, range: &str) -> bool {
 }
 
 pub(super) fn document(files: &Bundle, name: &str) -> Result<Value, String> {
-    api::yaml_document(&decode_marked(files.get(Path::new(name)).ok_or(kubectl::MISSING)?.clone())?)
+    api::yaml_document(&decode_marked(files.get(Path::new(name)).ok_or(kubectl::MISSING)?)?)
 }
 
 /// The files of an archive, without its top folder.

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use host_files::revision::FETCHED;
+use import::text::decode_lossy;
 use references::Manifest;
 use serde_json::Value;
 
@@ -158,7 +159,7 @@ impl Definitions {
 
     /// A template is left out: it may be valid YAML, and still lack what helm fills in.
     fn search_file(&mut self, name: &Path, content: &[u8]) {
-        let text = String::from_utf8_lossy(content);
+        let text = decode_lossy(content);
         let is_template = name.iter().any(|part| part == "templates") && text.contains("{{");
         let is_named = |(group, kind): &KindName| text.contains(group) && text.contains(kind);
         if has_extension(name, &MANIFESTS)

@@ -174,7 +174,7 @@ impl Discovery<'_> {
         }
         let unread = Unread::new(self.tree, given)?;
         let content = match &unread.piped {
-            Some(content) if content.len() as u64 <= MAX_MANIFEST => decode_marked(content.to_vec()).ok(),
+            Some(content) if content.len() as u64 <= MAX_MANIFEST => decode_marked(content).ok(),
             Some(_) => None,
             None => small_text(self.tree, path),
         };

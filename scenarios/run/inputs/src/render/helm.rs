@@ -286,7 +286,7 @@ fn render_upgrade(
 fn copy(file: &Path, content: &[u8], pins: &mut Pins) -> Option<(PathBuf, Vec<u8>)> {
     // Any text may be passed to `tpl`.
     let is_text = str::from_utf8(content).is_ok() || has_extension(file, &["yaml", "yml", "tpl", "json"]);
-    let text = is_text.then(|| decode_marked(content.to_vec()).ok()).flatten();
+    let text = is_text.then(|| decode_marked(content).ok()).flatten();
 
     let content = match text {
         _ if file.ends_with("values.schema.json") => text

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use api::json::{name, namespace, text};
 use diagnostics::{PathText, Place};
 use host_files::program::{Program, ProgramError};
+use import::text::decode_lossy;
 use kubectl::{KUSTOMIZATIONS, KustomizeError, Kustomized};
 use serde_json::{Value, json};
 
@@ -162,7 +163,7 @@ fn with_real(layers: &mut Layers<'_>, folder: &Path) -> Result<Vec<Kustomized>, 
         let origin = take_origin(&mut object).unwrap_or_default();
         let file = join(folder, or(text(&origin, "/path"), text(&origin, "/configuredIn")));
         let documents = sources.entry(file.clone()).or_insert_with(|| {
-            let content = layers.files.get(&file).map(|content| String::from_utf8_lossy(content));
+            let content = layers.files.get(&file).map(|content| decode_lossy(content));
             content.and_then(|content| layers.tree.parsed.parse(&content).ok()).unwrap_or_default()
         });
 

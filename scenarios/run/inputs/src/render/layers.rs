@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use api::json::{list, scalar_at, strings, text};
 use diagnostics::{PathText, Place};
-use import::text::decode_marked;
+use import::text::{decode_lossy, decode_marked};
 use kubectl::{FROM_HELM, KUSTOMIZATIONS, is_remote_resource};
 use serde_json::{Map, Value, json};
 
@@ -147,7 +147,7 @@ impl<'a> Layers<'a> {
     pub fn check_syntax(&self) -> Result<(), RenderError> {
         for path in &self.manifests {
             if let Some(content) = self.files.get(path) {
-                self.tree.read_manifests(&String::from_utf8_lossy(content), self.find_original(path))?;
+                self.tree.read_manifests(&decode_lossy(content), self.find_original(path))?;
             }
         }
         Ok(())
@@ -295,7 +295,7 @@ impl<'a> Layers<'a> {
                 self.manifests.insert(path.clone());
             }
             if let Some(content) = self.files.get(&path).filter(|_| field.starts_with("env")) {
-                note_stray_lines(&String::from_utf8_lossy(content));
+                note_stray_lines(&decode_lossy(content));
             }
         }
         Ok(())
@@ -347,7 +347,7 @@ impl<'a> Layers<'a> {
         let path = self.local(folder, entry)?;
         self.copy(&path)?;
         Ok(match self.files.get(&path) {
-            Some(content) => api::yaml_documents(&String::from_utf8_lossy(content)).ok(),
+            Some(content) => api::yaml_documents(&decode_lossy(content)).ok(),
             None => self.build(&path).ok().map(|built| built.into_iter().map(|it| it.object).collect()),
         })
     }

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use import::text::decode_lossy;
+
 use super::charts::{CHART, Chart};
 
 /// The names or aliases of the charts around a template, outermost first: `charts/db/templates/a.yaml` gives `db`.
@@ -18,7 +20,7 @@ pub(super) fn list_dependencies(template: &str) -> Vec<&str> {
 
 /// The line of `Chart.yaml` that declares a dependency with this alias or name.
 pub(super) fn find_declaration(chart: &Chart, name: &str) -> Option<usize> {
-    let text = String::from_utf8_lossy(chart.files.get(Path::new(CHART))?);
+    let text = decode_lossy(chart.files.get(Path::new(CHART))?);
     let start = text.lines().position(|line| line.starts_with("dependencies:"))?;
     let find_key = |key: &str| {
         text.lines().skip(start).position(|line| {

@@ -10,7 +10,6 @@ const NAMES: [&str; 5] = ["accordion", "collapse", "details", "expand", "spoiler
 
 /// The lines of each such part, from the one with its title on. `<details>` of HTML is none: browsers fold it.
 pub fn collapsed(text: &str) -> Vec<Range<usize>> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let cleaned = Cleaned::new(text);
     let lines = Lines::new(text);
     let mut found = Vec::new();

@@ -21,7 +21,7 @@ const BOXES: &[&str] = &[
 /// other files, such as the steps of a scenario. For the user's file and line, ask [`Origins::of`](crate::Origins::of)
 /// the text for [`place`](crate::Origins::place): without an answer, it is the same line of the script's own file.
 pub fn plain_markdown(text: &str) -> String {
-    let cleaned = Cleaned::new(text.strip_prefix('\u{feff}').unwrap_or(text));
+    let cleaned = Cleaned::new(text);
     let lines = Lines::new(&cleaned.text);
     let front = front_matter(&lines);
     let mut plain = String::with_capacity(text.len());

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use container_data::pattern::fits_stars;
 use inputs::files::{Refusal, UserFiles, common_folder, decode};
 use page::Page;
 use simulation::session::workstation::project::{self, Project};
@@ -23,7 +24,7 @@ pub(crate) struct Refused(Vec<(String, Refusal)>);
 pub(crate) fn desk(files: &UserFiles, folder: &Path, page: Option<&Page>, opened: &[PathBuf]) -> (Desk, Refused) {
     let own = files.resolved(folder);
     let start = page.map_or_else(|| own.clone(), |page| start_of(files, &own, page));
-    let (mut project, mut refused) = Project::with_refused(&files.folder(&start));
+    let (mut project, mut refused) = Project::read(&files.folder(&start));
     refused.extend(page.map(|page| out_of_reach(files, &start, page)).unwrap_or_default());
     if let Some(name) = page.and_then(|page| folder_name::at_home(page, &project)) {
         project.name = name.to_owned();
@@ -39,7 +40,7 @@ pub(crate) fn desk(files: &UserFiles, folder: &Path, page: Option<&Page>, opened
     // What `--update` writes is left out, or `ls -l` would print something else after each update.
     for (_, content, _) in project.files.iter_mut().filter(|(path, ..)| is_page(path)) {
         let is_run = |text: &String| is_marked(text) || page.is_some_and(|page| page.text == *text);
-        if let Some(bare) = decode(content.clone()).ok().filter(is_run).and_then(|text| without_outputs(&text)) {
+        if let Some(bare) = decode(&content).ok().filter(is_run).and_then(|text| without_outputs(&text)) {
             *content = bare.into_bytes();
         }
     }
@@ -106,9 +107,8 @@ impl Refused {
                 path.trim_end_matches('/').rsplit_once('/').unwrap_or(("", path.trim_end_matches('/')));
             let mut lines = errors.lines().filter(|line| NOT_THERE.iter().any(|words| line.contains(words)));
             let is_missed = lines.any(|line| words(line).any(|word| word.split('/').any(|part| part == name)));
-            let names = |word: &str| match word.split_once('*') {
-                Some((start, _)) => path.starts_with(start) && path.ends_with(word.rsplit('*').next().unwrap_or("")),
-                None => Path::new(word).starts_with(path),
+            let names = |word: &str| {
+                if word.contains('*') { fits_stars(word, path) } else { Path::new(word).starts_with(path) }
             };
             let folder = if folder.is_empty() { "." } else { folder };
             let mut pairs = words(command).zip(words(command).skip(1));

@@ -91,7 +91,7 @@ impl LocalFiles {
 impl Files for LocalFiles {
     fn read(&self, path: &str) -> Result<String, String> {
         match self.saved(path) {
-            Some(content) => files::decode(content.to_vec()),
+            Some(content) => files::decode(content),
             None => self.folder.read_manifest(path),
         }
     }

@@ -4,9 +4,11 @@ use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
 
+use import::text::PartDecoder;
+
 use super::super::rows::{self, Row};
 use super::JobsError;
-use crate::files::{Folder, Refusal, decode};
+use crate::files::{Folder, Refusal};
 
 /// [bytes]
 pub(super) const PART: u64 = 128 << 10;
@@ -22,7 +24,7 @@ pub(super) struct RowReader {
     folder: Folder,
     file: Arc<str>,
     pub delimiter: u8,
-    encoding: Encoding,
+    decoder: PartDecoder,
     /// [bytes]
     size: u64,
     /// The first byte that was not read.
@@ -33,47 +35,6 @@ pub(super) struct RowReader {
     rows: VecDeque<Row>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Encoding {
-    Utf8,
-    Utf16Little,
-    Utf16Big,
-}
-
-impl Encoding {
-    fn detect(beginning: &[u8]) -> Self {
-        match beginning {
-            [0xFF, 0xFE, ..] | [1..=0xFF, 0, ..] => Encoding::Utf16Little,
-            [0xFE, 0xFF, ..] | [0, 1..=0xFF, ..] => Encoding::Utf16Big,
-            _ => Encoding::Utf8,
-        }
-    }
-
-    /// What tells [`decode`] the encoding of a later part.
-    fn byte_order_mark(self) -> &'static [u8] {
-        match self {
-            Encoding::Utf8 => &[0xEF, 0xBB, 0xBF],
-            Encoding::Utf16Little => &[0xFF, 0xFE],
-            Encoding::Utf16Big => &[0xFE, 0xFF],
-        }
-    }
-
-    /// The length of the whole lines of a part. A carriage return at its end may be the first half of a line's end.
-    fn measure_lines(self, part: &[u8]) -> Option<usize> {
-        let encode = |letter: u8| match self {
-            Encoding::Utf8 => vec![letter],
-            Encoding::Utf16Little => vec![letter, 0],
-            Encoding::Utf16Big => vec![0, letter],
-        };
-        let line_feed = encode(b'\n');
-        let carriage_return = encode(b'\r');
-        let width = line_feed.len();
-        let units = part[..part.len().saturating_sub(width)].chunks_exact(width);
-        let last = units.clone().rposition(|unit| unit == line_feed);
-        Some((last.or_else(|| units.clone().rposition(|unit| unit == carriage_return))? + 1) * width)
-    }
-}
-
 impl RowReader {
     /// Reads the first part. Rows follow once the caller has chosen the [`RowReader::delimiter`].
     pub fn open(folder: &Folder, file: &str) -> Result<Self, Failure> {
@@ -82,14 +43,15 @@ impl RowReader {
         }
 
         let unreadable = |why: Refusal| (None, JobsError::Unreadable(why.to_string()));
-        let (beginning, size) = folder.read_part(Path::new(file), 0, 2).map_err(unreadable)?;
+        let (beginning, size) = folder.read_part(Path::new(file), 0, PartDecoder::BEGINNING).map_err(unreadable)?;
+        let (decoder, start) = PartDecoder::for_beginning(&beginning);
         let mut reader = RowReader {
             folder: folder.clone(),
             file: file.into(),
             delimiter: b',',
-            encoding: Encoding::detect(&beginning),
+            decoder,
             size,
-            next_byte: 0,
+            next_byte: start as u64,
             rest: String::new(),
             first_line: 1,
             rows: VecDeque::new(),
@@ -128,29 +90,21 @@ impl RowReader {
 
     fn read_part(&mut self) -> Result<(), Failure> {
         let read = self.folder.read_part(Path::new(&*self.file), self.next_byte, PART);
-        let (mut part, size) = read.map_err(|why| (None, JobsError::Unreadable(why.to_string())))?;
+        let (part, size) = read.map_err(|why| (None, JobsError::Unreadable(why.to_string())))?;
         if size != self.size || part.len() as u64 != PART.min(size - self.next_byte) {
             return Err((None, JobsError::Changed));
         }
 
         let next_line = self.first_line + self.rest.matches('\n').count();
-        let is_first = self.next_byte == 0;
-        if self.next_byte + PART < size {
-            // A file without any line end is usually not text, and the decoder has the better message for that.
-            let endless = || {
-                (Some(next_line), decode(part.clone()).map_or_else(JobsError::Unreadable, |_| JobsError::EndlessRow))
-            };
-            part.truncate(self.encoding.measure_lines(&part).ok_or_else(endless)?);
+        let is_last = self.next_byte + PART >= size;
+        let lines = self.decoder.decode_lines(&part, is_last);
+        let lines = lines.map_err(|it| (Some(next_line + it.valid_lines), JobsError::Unreadable(it.why.to_owned())))?;
+        if lines.text.is_empty() && !is_last {
+            return Err((Some(next_line), JobsError::EndlessRow));
         }
-        self.next_byte += part.len() as u64;
 
-        let text = if is_first {
-            decode(part).map_err(|why| (None, JobsError::Unreadable(why)))?
-        } else {
-            let damaged = |_| (Some(next_line + count_valid_lines(&part)), JobsError::Unreadable(NOT_TEXT.to_owned()));
-            decode([self.encoding.byte_order_mark(), &part].concat()).map_err(damaged)?
-        };
-        self.rest += &text;
+        self.next_byte += lines.length as u64;
+        self.rest += &lines.text;
         Ok(())
     }
 
@@ -180,11 +134,4 @@ impl RowReader {
         }
         Ok(())
     }
-}
-
-const NOT_TEXT: &str = "it is not valid text here; save it as UTF-8";
-
-/// The number of lines before the first byte that is not UTF-8.
-fn count_valid_lines(part: &[u8]) -> usize {
-    part.utf8_chunks().next().map_or(0, |chunk| chunk.valid().matches('\n').count())
 }

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use container::{JournalEntry, NodePort, Protocol};
-use inputs::files::{UserFiles, decode};
+use inputs::files::{UserFiles, decode_marked};
 use kubectl::{Files, Kubeconfigs};
 use wavetank_engine::World;
 use wavetank_engine::container::files::{FileKind, Files as Tree};
@@ -449,8 +449,7 @@ fn account(files: &Tree) -> kubectl::InPod {
 
 impl Files for Seen {
     fn read(&self, path: &str) -> Result<String, String> {
-        let bytes = self.bytes(path)?;
-        decode(bytes.clone()).or_else(|_| Ok(String::from_utf8_lossy(&bytes).into_owned()))
+        decode_marked(self.bytes(path)?)
     }
 
     fn read_unchanged(&self, path: &str) -> Result<String, String> {

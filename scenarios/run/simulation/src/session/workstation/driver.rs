@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use container_data::load::{Answer, Call};
 use etcdctl::Tool;
-use inputs::files::decode;
+use inputs::files::decode_marked;
 use kubectl::SavedFile;
 use wavetank_engine::container::{NetError, Reply, Request};
 
@@ -287,7 +287,8 @@ impl Session {
     /// Starts a client, or replies that there is no such program.
     fn start_client(&mut self, caller: Caller, name: &str, args: &[String], invocation: Invocation) {
         let Invocation { stdin, env, cwd } = invocation;
-        let stdin = stdin.map(|bytes| decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()));
+        // What is not text, such as an archive for `kubectl exec`, keeps its line ends.
+        let stdin = stdin.map(|bytes| decode_marked(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()));
 
         let process = match name {
             "kubectl" | "k" => {
