@@ -3,6 +3,8 @@
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/cli-runtime/pkg/resource/{builder,visitor}.go (`expandIfFilePattern`,
 //! `ExpandPathsToFileVisitors`); Go path/filepath (`Glob`, `Match`).
 
+use container_data::pattern::fits;
+
 use super::Files;
 use super::errors::Failure;
 
@@ -69,9 +71,7 @@ fn expanded(files: &dyn Files, path: &str) -> Result<Vec<String>, Failure> {
             names.extend([".", ".."].map(str::to_string).into_iter().filter(|name| name == part));
             names.sort();
             let separator = if folder.is_empty() || folder.ends_with('/') { "" } else { "/" };
-            next.extend(
-                names.iter().filter(|name| matches(part, name)).map(|name| format!("{folder}{separator}{name}")),
-            );
+            next.extend(names.iter().filter(|name| fits(part, name)).map(|name| format!("{folder}{separator}{name}")));
         }
         found = next;
     }
@@ -79,40 +79,6 @@ fn expanded(files: &dyn Files, path: &str) -> Result<Vec<String>, Failure> {
         true => Err(Failure::message(format!("the path \"{path}\" does not exist"))),
         false => Ok(found),
     }
-}
-
-/// Whether a file name matches a pattern with `*`, `?` and `[…]`.
-fn matches(pattern: &str, name: &str) -> bool {
-    let mut characters = pattern.chars();
-    let Some(first) = characters.next() else { return name.is_empty() };
-    let rest = characters.as_str();
-    let mut name_characters = name.chars();
-    let next = name_characters.next();
-    let after = name_characters.as_str();
-    match first {
-        '*' => matches(rest, name) || next.is_some() && matches(pattern, after),
-        '?' => next.is_some() && matches(rest, after),
-        '[' => match (rest.split_once(']'), next) {
-            (Some((set, rest)), Some(next)) => in_set(set, next) && matches(rest, after),
-            _ => false,
-        },
-        '\\' => rest.chars().next() == next && matches(rest.get(1..).unwrap_or(""), after),
-        first => Some(first) == next && matches(rest, after),
-    }
-}
-
-/// Whether a character is in a set such as `a-z_`; `^` negates.
-fn in_set(set: &str, wanted: char) -> bool {
-    let (negated, set) = set.strip_prefix('^').map_or((false, set), |set| (true, set));
-    let members: Vec<char> = set.chars().collect();
-    let mut at = 0;
-    let mut found = false;
-    while let Some(from) = members.get(at) {
-        let to = members.get(at + 2).filter(|_| members.get(at + 1) == Some(&'-'));
-        found |= (*from..=*to.unwrap_or(from)).contains(&wanted);
-        at += if to.is_some() { 3 } else { 1 };
-    }
-    found != negated
 }
 
 #[cfg(test)]

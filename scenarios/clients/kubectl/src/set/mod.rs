@@ -10,6 +10,7 @@ pub(crate) mod resources;
 pub(crate) mod selector;
 pub(crate) mod subject;
 
+use container_data::pattern::fits_stars;
 use serde_json::Value;
 
 use super::errors::Failure;
@@ -38,21 +39,6 @@ fn pod_spec_of<'a>(object: &'a mut Value, info: &Info) -> Result<&'a mut Value, 
         .ok_or_else(|| Failure::message(format!("the object is not a pod or does not have a pod template: *{kind}")))
 }
 
-/// Whether a name matches a pattern; `*` matches any text.
-fn is_like(name: &str, pattern: &str) -> bool {
-    let mut parts = pattern.split('*');
-    let Some(mut rest) = name.strip_prefix(parts.next().unwrap_or("")) else { return false };
-    let mut parts: Vec<&str> = parts.collect();
-    let Some(last) = parts.pop() else { return rest.is_empty() };
-    for part in parts {
-        match rest.find(part) {
-            Some(at) => rest = rest.get(at + part.len()..).unwrap_or(""),
-            None => return false,
-        }
-    }
-    rest.ends_with(last)
-}
-
 /// The containers whose names match, init containers last.
 fn containers<'a>(spec: &'a mut Value, pattern: &str) -> Vec<&'a mut Value> {
     let mut found = Vec::new();
@@ -65,7 +51,7 @@ fn containers<'a>(spec: &'a mut Value, pattern: &str) -> Vec<&'a mut Value> {
             _ => continue,
         };
         let members = value.as_array_mut().into_iter().flatten();
-        into.extend(members.filter(|c| is_like(c.get("name").and_then(Value::as_str).unwrap_or(""), pattern)));
+        into.extend(members.filter(|c| fits_stars(pattern, c.get("name").and_then(Value::as_str).unwrap_or(""))));
     }
     found.extend(init);
     found
@@ -105,15 +91,4 @@ fn send(
         result = attempt(session.call(call))?.map_err(|failure| failure.prefixed(change.refused))?.clone();
     }
     writing::print_result(session, args, &info.resource, &result, change.outcome, dry_run)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::is_like;
-
-    #[test]
-    fn a_star_stands_for_anything() {
-        assert!(is_like("nginx", "*") && is_like("nginx", "n*x") && is_like("nginx", "nginx") && is_like("ab", "a*b*"));
-        assert!(!is_like("nginx", "n") && !is_like("nginx", "x*") && !is_like("nginx", "n*y"));
-    }
 }

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ptr;
 
+use container_data::pattern::fits_stars;
 use references::{Field, Manifest};
 use serde_json::Value;
 
@@ -170,10 +171,5 @@ fn find_alternatives<'a>(expression: &str, fields: Fields<'a>) -> Vec<Found<'a>>
 /// Whether the pattern names this field or one around it. A `*` stands for any part of one key.
 fn matches_path(pattern: &str, path: &str) -> bool {
     let mut keys = path.split('.');
-    pattern.split('.').all(|wanted| {
-        keys.next().is_some_and(|key| match wanted.split_once('*') {
-            Some((start, end)) => key.starts_with(start) && key.ends_with(end),
-            None => key == wanted,
-        })
-    })
+    pattern.split('.').all(|wanted| keys.next().is_some_and(|key| fits_stars(wanted, key)))
 }

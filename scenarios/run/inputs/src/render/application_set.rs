@@ -10,7 +10,7 @@ use api::json::{list, namespace, scalar, text};
 use references::{Field, Manifest};
 use serde_json::{Value, json};
 
-use super::argo::glob;
+use super::argo::{Star, glob};
 use super::delivery::{Following, Repository};
 use super::error::RenderError;
 use super::rendered::{Object, Rendered};
@@ -135,9 +135,10 @@ fn git(following: &mut Following<'_>, spec: &Value) -> Result<Vec<Parameters>, R
     let folders = files.iter().flat_map(|file| file.ancestors().skip(1).take_while(|folder| *folder != root));
     let paths: BTreeSet<&Path> = if has_files { files.iter().map(|file| &**file).collect() } else { folders.collect() };
     let mut names: Vec<String> = paths.into_iter().map(|path| with_slashes(&relative(&root, path))).collect();
+    let star = if has_files { Star::AnyText } else { Star::WithoutSlash };
     for is_excluding in [false, true] {
         let rules = rules.iter().filter(|rule| (rule["exclude"] == true) == is_excluding);
-        let patterns = rules.map(|rule| glob(text(rule, "/path"), if has_files { ".*" } else { "[^/]*" }));
+        let patterns = rules.map(|rule| glob(text(rule, "/path"), star));
         let patterns = patterns.collect::<Result<Vec<_>, _>>()?;
         names.retain(|name| patterns.iter().any(|pattern| pattern.is_match(name)) != is_excluding);
     }

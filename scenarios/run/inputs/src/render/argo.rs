@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use api::json::{list, name, scalar_at, strings, text};
+use globset::{GlobBuilder, GlobMatcher};
 use references::Field;
 use regex::{Captures, Regex};
 use serde_json::{Value, json};
@@ -280,8 +281,8 @@ fn image(written: &str) -> Value {
 }
 
 fn directory(tree: &mut Tree, folder: &Path, options: &Value) -> Result<Rendered, RenderError> {
-    let included = glob(or(text(options, "/include"), "*"), ".*")?;
-    let excluded = glob(text(options, "/exclude"), ".*")?;
+    let included = glob(or(text(options, "/include"), "*"), Star::AnyText)?;
+    let excluded = glob(text(options, "/exclude"), Star::AnyText)?;
 
     let mut rendered = Rendered::default();
     for file in tree.below(folder, &|_| options["recurse"] == true)? {
@@ -301,12 +302,17 @@ fn directory(tree: &mut Tree, folder: &Path, options: &Value) -> Result<Rendered
     Ok(rendered)
 }
 
-/// A pattern with `*`, `**`, `?`, `[a-z]` and `{a,b}`. `star` is what one `*` matches.
-pub(super) fn glob(pattern: &str, star: &str) -> Result<Regex, RenderError> {
-    let signs =
-        [(r"\?", "."), (r"\*\*/", "(.*/)?"), (r"\*\*", ".*"), (r"\*", star), (r"\{", "("), (r"\}", ")"), (",", "|")];
-    let signs = signs.into_iter().chain([(r"\[", "["), (r"\]", "]"), (r"\-", "-")]);
-    let expression = signs.fold(regex::escape(pattern), |text, (sign, meaning)| text.replace(sign, meaning));
-    Regex::new(&format!("^({expression})$"))
-        .map_err(|_| RenderError::Unsupported(format!("{pattern} is not a valid pattern")))
+/// What a single `*` of a pattern stands for.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Star {
+    AnyText,
+    WithoutSlash,
+}
+
+/// A pattern with `*`, `**`, `?`, `[a-z]` and `{a,b}`.
+pub(super) fn glob(pattern: &str, star: Star) -> Result<GlobMatcher, RenderError> {
+    let mut builder = GlobBuilder::new(pattern);
+    builder.literal_separator(star == Star::WithoutSlash).empty_alternates(true).backslash_escape(true);
+    let glob = builder.build().map_err(|_| RenderError::Unsupported(format!("{pattern} is not a valid pattern")))?;
+    Ok(glob.compile_matcher())
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use references::{Field, Manifest};
 use serde_json::Value;
 
-use super::argo::glob;
+use super::argo::{Star, glob};
 use super::delivery::Following;
 use super::error::Refusal;
 use super::rendered::Object;
@@ -80,7 +80,7 @@ fn fits(pattern: &str, text: &str) -> bool {
     pattern == text
         || pattern == "*"
         || pattern.starts_with('!')
-        || glob(pattern, ".*").map_or(true, |it| it.is_match(text))
+        || glob(pattern, Star::AnyText).map_or(true, |it| it.is_match(text))
 }
 
 /// Argo CD takes the usual spellings of an address for the same repository.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use container_data::pattern::fits_stars;
 use references::Manifest;
 use serde::Deserialize;
 
 use super::paths;
-use crate::policy::pattern;
 
 pub(super) const ANY_KIND: &str = "*";
 
@@ -114,7 +114,7 @@ impl KindRows {
 
 impl FieldRows {
     pub fn find(&self, name: &str) -> Option<&FieldRows> {
-        let fitting = self.keys.iter().filter(|(key, _)| pattern::fits(key, name));
+        let fitting = self.keys.iter().filter(|(key, _)| fits_stars(key, name));
         fitting.max_by_key(|(key, _)| key.len()).map(|(_, rows)| rows).or(self.fields.get(name))
     }
 

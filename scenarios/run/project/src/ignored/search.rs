@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use container_data::pattern::fits_stars;
 use serde_json::{Map, Value};
 use wavetank_engine::apiserver::expressions;
 
-use super::paths;
 use super::table::{Node, Resource, Rule, TABLE};
 
 /// How the name of an expression that cannot be evaluated begins.
@@ -110,10 +110,7 @@ fn has(value: &Value, path: &str, pattern: &Value) -> bool {
 
 fn matches(pattern: &Value, value: &Value) -> bool {
     match (pattern.as_str(), value.as_str()) {
-        (Some(pattern), Some(text)) => match pattern.strip_prefix('*') {
-            Some(end) => text.ends_with(end),
-            None => paths::after(pattern, text).is_some(),
-        },
+        (Some(pattern), Some(text)) => fits_stars(pattern, text),
         (Some("*"), None) => !value.is_null(),
         _ => pattern == value,
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use container_data::pattern::fits_stars;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
@@ -81,7 +82,7 @@ impl Condition {
     fn holds(&self, class: Option<&Class>, signs: &Signs<'_>) -> bool {
         let parameters = class.map_or(&Parameters::None, |class| &class.parameters);
         let has_parameter = |(key, wanted): (&String, &String)| match parameters {
-            Parameters::Spec(spec) => spec[key].as_str().is_some_and(|value| pattern::fits(wanted, value)),
+            Parameters::Spec(spec) => spec[key].as_str().is_some_and(|value| fits_stars(wanted, value)),
             Parameters::None | Parameters::Missing => false,
         };
         (self.classes.is_empty() || class.is_some_and(|class| pattern::fits_any(&self.classes, &class.name)))
@@ -96,7 +97,7 @@ impl Condition {
 /// Both the key and the value are patterns.
 fn has_annotation(signs: &Signs<'_>, key: &str, wanted: &str) -> bool {
     let mut all = signs.annotations.iter().flat_map(|annotations| annotations.iter());
-    all.find(|(own, _)| pattern::fits(key, own)).is_some_and(|(_, value)| pattern::fits(wanted, value))
+    all.find(|(own, _)| fits_stars(key, own)).is_some_and(|(_, value)| fits_stars(wanted, value))
 }
 
 fn read_times<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<LoadBalancer>, D::Error> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use container_data::pattern::fits_stars;
 use serde::Deserialize;
 use serde_json::Value;
 use wavetank_engine::objects::labels::Labels;
@@ -76,7 +77,7 @@ impl LoadBalancer {
     /// Whether the pods of a namespace with these labels become ready only when this load balancer uses them.
     pub fn adds_readiness_gates(&self, namespace: &Labels) -> bool {
         let Some(wanted) = &self.readiness_gate_label else { return false };
-        namespace.iter().any(|(key, value)| pattern::fits(wanted, key) && &**value == "enabled")
+        namespace.iter().any(|(key, value)| fits_stars(wanted, key) && &**value == "enabled")
     }
 
     /// Whether both say the same, in whichever line.
@@ -113,7 +114,7 @@ impl LoadBalancer {
         let mut names = signs.classes.iter().flat_map(|class| class.controller.iter().chain([&class.name]));
         let has_annotation = |(key, wanted): (&String, &String)| {
             let value = signs.annotations.iter().find_map(|all| all.get(key.as_str()));
-            value.is_some_and(|value| pattern::fits(wanted, value))
+            value.is_some_and(|value| fits_stars(wanted, value))
         };
         self.serves == signs.serves
             && (self.classes.is_empty() || names.any(|name| pattern::fits_any(&self.classes, name)))

@@ -1,6 +1,7 @@
 //! The words by which a team names objects: `shop:deployment/web`, where `*` stands for any text. Without a namespace
 //! they mean any, because the same chart is installed in many.
 
+use container_data::pattern::fits_stars;
 use import::operators::MADE_BY;
 use wavetank_engine::objects::Object;
 use wavetank_reports::account::Subject;
@@ -42,7 +43,7 @@ pub(super) fn read(key: &'static str, text: &str) -> Result<String, PolicyError>
 pub fn matches(pattern: &str, name: &str) -> bool {
     let (namespaces, objects) = split(pattern);
     let (namespace, object) = split(name);
-    fits(objects, object) && namespaces.is_none_or(|wanted| fits(wanted, namespace.unwrap_or_default()))
+    fits_stars(objects, object) && namespaces.is_none_or(|wanted| fits_stars(wanted, namespace.unwrap_or_default()))
 }
 
 /// The name of an object may have colons too.
@@ -51,16 +52,8 @@ fn split(text: &str) -> (Option<&str>, &str) {
     parts.map_or((None, text), |(namespace, object)| (Some(namespace), object))
 }
 
-/// Whether a whole text matches a pattern in which `*` stands for any text.
-pub fn fits(pattern: &str, text: &str) -> bool {
-    let Some((start, rest)) = pattern.split_once('*') else { return pattern == text };
-    let (middle, end) = rest.rsplit_once('*').unwrap_or(("", rest));
-    let Some(between) = text.strip_prefix(start).and_then(|text| text.strip_suffix(end)) else { return false };
-    middle.split('*').try_fold(between, |text, part| Some(text.split_once(part)?.1)).is_some()
-}
-
 pub(super) fn fits_any(patterns: &[String], text: &str) -> bool {
-    patterns.iter().any(|pattern| fits(pattern, text))
+    patterns.iter().any(|pattern| fits_stars(pattern, text))
 }
 
 #[cfg(test)]

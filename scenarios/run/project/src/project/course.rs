@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use container_data::pattern::fits_stars;
 use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_reports::drawing::figure::PictureRule;
 
 use super::{Cause, ProjectError, ProjectFile};
-use crate::policy::pattern::fits;
 
 const RULES: &str = "course.rules";
 
@@ -92,7 +92,7 @@ impl CourseRule {
 
     pub fn names_page(pattern: &str, page: &str) -> bool {
         let mut parts = page.split('/');
-        pattern == "." || pattern.split('/').all(|wanted| parts.next().is_some_and(|part| fits(wanted, part)))
+        pattern == "." || pattern.split('/').all(|wanted| parts.next().is_some_and(|part| fits_stars(wanted, part)))
     }
 
     /// Whether it is about pages as a whole.
@@ -208,7 +208,7 @@ impl ProjectFile {
                 return [folder.join(wanted)].into();
             }
             let names = self.root.list(folder).unwrap_or_default().into_iter().map(|listed| listed.name);
-            let is_wanted = |name: &str| !name.starts_with('.') && fits(wanted, name);
+            let is_wanted = |name: &str| !name.starts_with('.') && fits_stars(wanted, name);
             names.filter(|name| is_wanted(&name.to_string_lossy())).map(|name| folder.join(name)).collect()
         };
 

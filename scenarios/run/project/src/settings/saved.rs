@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use container_data::pattern::fits_stars;
 use import::Saved;
 use serde_json::Value;
 use wavetank_engine::assumption::{AssumptionKind, AssumptionReport};
@@ -167,18 +168,7 @@ fn is_unset(value: &Value) -> bool {
 fn is_harmless(name: &str, value: &str) -> bool {
     let lines = include_str!("harmless.txt").lines().filter(|line| !line.starts_with('#'));
     let patterns = lines.flat_map(str::split_whitespace).map(|entry| entry.split_once('=').unwrap_or((entry, "*")));
-    let values: Vec<&str> = patterns.filter(|(pattern, _)| matches(pattern, name)).map(|(_, value)| value).collect();
+    let values: Vec<&str> = patterns.filter(|(pattern, _)| fits_stars(pattern, name)).map(|(_, value)| value).collect();
     // In a list of controllers, `*` stands for the default ones.
-    value.split_terminator(',').all(|item| item == "*" || values.iter().any(|pattern| matches(pattern, item)))
-}
-
-/// A pattern may begin and end with `*`.
-fn matches(pattern: &str, text: &str) -> bool {
-    let fixed = pattern.trim_matches('*');
-    match (pattern.starts_with('*'), pattern.ends_with('*')) {
-        (true, true) => text.contains(fixed),
-        (true, false) => text.ends_with(fixed),
-        (false, true) => text.starts_with(fixed),
-        (false, false) => text == fixed,
-    }
+    value.split_terminator(',').all(|item| item == "*" || values.iter().any(|pattern| fits_stars(pattern, item)))
 }

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use container_data::pattern::fits_stars;
 use serde::Deserialize;
 use serde_json::Value;
 use wavetank_engine::apiserver::initial::metrics_api_manifest;
 use wavetank_engine::bootstrap;
 use wavetank_engine::setup::Setup;
-
-use crate::policy::pattern;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -29,7 +28,7 @@ static ALL: LazyLock<Vec<AddOn>> = LazyLock::new(|| {
 impl AddOn {
     /// The one at `HOST/PATH`.
     pub(super) fn at(place: &str) -> Option<&'static AddOn> {
-        ALL.iter().find(|add_on| add_on.urls.iter().any(|url| pattern::fits(url, place)))
+        ALL.iter().find(|add_on| add_on.urls.iter().any(|url| fits_stars(url, place)))
     }
 
     pub(super) fn has_host(host: &str) -> bool {

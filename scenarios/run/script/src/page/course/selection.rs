@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
+use container_data::pattern::fits_stars;
 use page::{Command, Page, Step};
-use simulation::policy::pattern::fits;
 use simulation::project::CourseRule;
 
 /// Sections with those within them, or commands. Commands that follow each other in a block are one range.
@@ -45,7 +45,7 @@ fn sections(patterns: &[String], page: &Page) -> Vec<Range<usize>> {
 }
 
 pub(super) fn names_heading(pattern: &str, title: &str) -> bool {
-    fits(&words(pattern).to_lowercase(), &heading_pattern(title).to_lowercase())
+    fits_stars(&words(pattern).to_lowercase(), &heading_pattern(title).to_lowercase())
 }
 
 /// The pattern that matches a heading: its words, without emoji, markup and punctuation.
@@ -63,7 +63,7 @@ fn begins_with(command: &str, pattern: &str) -> bool {
     let spaced = |text: &str| -> String {
         text.split_whitespace().filter(|word| *word != "\\").flat_map(|word| [word, " "]).collect()
     };
-    fits(&(spaced(pattern) + "*"), &spaced(command))
+    fits_stars(&(spaced(pattern) + "*"), &spaced(command))
 }
 
 #[cfg(test)]
