@@ -1,13 +1,10 @@
-//! Errors in producing or writing a report.
+//! Errors in producing a report.
 //!
-//! Each error says what was being produced; errors about files contain the path. None of them concerns the simulated
-//! cluster.
-
-use std::path::PathBuf;
+//! Each error says what was being produced. None of them concerns the simulated cluster.
 
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
-    /// The time range of the timeline is empty.
+    /// The time range of a chart of time series is empty.
     #[error("timeline {title:?}: the end ({end} ns) is not after the start ({start} ns)")]
     EmptyRange {
         title: String,
@@ -34,7 +31,4 @@ pub enum ReportError {
     Draw(String),
     #[error("encoding the picture as PNG failed")]
     Encode(#[from] png::EncodingError),
-    /// A file or its directory could not be written.
-    #[error("cannot write {path}: {source}", path = path.display())]
-    Write { path: PathBuf, source: std::io::Error },
 }

@@ -92,7 +92,7 @@ fn files_of_a_run_are_not_found_as_tests() {
 #[test]
 fn a_run_does_not_see_the_files_that_are_being_written_for_another() {
     let script = r#"cluster(#{ nodes: 1 }); expect(!shell("ls -a").stdout.contains("tmp"), "it is hidden");"#;
-    suite(&[("a.rhai", script), (".b.snapshot.123.tmp", "")]).run("test . --update").ends(0);
+    suite(&[("a.rhai", script), (".b.snapshot.tmp12A", "")]).run("test . --update").ends(0);
 }
 
 #[test]

@@ -9,7 +9,7 @@ const PACKAGES: [&str; 3] = ["scenarios/run/project", "scenarios/run/script", "s
 
 #[test]
 fn simulations_reach_the_machine_only_through_their_disk() {
-    let modules = r"\bstd::(\{[^}]*\b)?(env|fs|process|thread)\b|\b(TcpListener|TcpStream|UdpSocket|write_whole)\b";
+    let modules = r"\bstd::(\{[^}]*\b)?(env|fs|process|thread)\b|\b(TcpListener|TcpStream|UdpSocket)\b";
     let methods_of_paths = r"\.(canonicalize|exists|is_dir|is_file|is_symlink|read_dir|read_link|symlink_metadata)\(\)";
     let pattern = Regex::new(&format!("{modules}|{methods_of_paths}")).unwrap();
     assert!(pattern.is_match("use std::{fmt, fs};") && pattern.is_match("path.is_dir()"));

@@ -9,10 +9,10 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use host_files::accesses::{self, Access};
-use wavetank_reports::fill_whole;
 
 use super::WriteError;
 use super::inputs::Protected;
+use super::replace::fill_whole;
 use super::staging::{Staging, unused};
 use crate::manifest::{Digesting, Entry, Manifest};
 use crate::{files, unlisted};

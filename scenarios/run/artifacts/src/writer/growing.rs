@@ -1,9 +1,8 @@
 //! A file that is written for as long as a command runs, such as a recording.
 
 use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
-
-use wavetank_reports::create_instead;
 
 use super::staging::unused;
 use super::{WriteError, check};
@@ -25,4 +24,27 @@ impl Growing {
     pub fn finish(&self) -> Result<(), WriteError> {
         fs::rename(&self.part, &self.path).map_err(WriteError::at(&self.path))
     }
+}
+
+/// Creates an empty file at `path` with the permissions and, if possible, the owner of `old`, which it is to replace.
+fn create_instead(path: &Path, old: &Path) -> io::Result<File> {
+    let old = fs::metadata(old).ok().filter(fs::Metadata::is_file);
+    let mut options = File::options();
+    #[cfg(unix)]
+    if old.is_some() {
+        // Others must not open it before it has its permissions.
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    }
+    let file = options.write(true).create_new(true).open(path)?;
+    if let Some(old) = old {
+        #[cfg(unix)]
+        {
+            use std::os::unix::fs::{MetadataExt, fchown};
+            // Only root can give a file away; a member of the group can keep that.
+            let _ = fchown(&file, Some(old.uid()), Some(old.gid())).or_else(|_| fchown(&file, None, Some(old.gid())));
+        }
+        // Some file systems have no permissions.
+        let _ = file.set_permissions(old.permissions());
+    }
+    Ok(file)
 }

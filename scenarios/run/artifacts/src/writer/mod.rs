@@ -16,6 +16,7 @@ mod folder;
 mod growing;
 mod inputs;
 mod place;
+mod replace;
 mod staging;
 
 use std::fs::{self, File};
@@ -24,14 +25,14 @@ use std::path::{Path, PathBuf};
 
 use diagnostics::{Diagnostic, PathText};
 use host_files::accesses::{self, Access};
-use wavetank_reports::fill_whole;
 
 pub use self::batch::Batch;
 pub use self::folder::{Output, Written};
 pub use self::growing::Growing;
+pub use self::inputs::Overwrites;
 use self::inputs::Protected;
-pub use self::inputs::{Overwrites, keep_inputs};
 pub use self::place::{Place, relative};
+use self::replace::fill_whole;
 pub use self::staging::exit_without_unfinished_files;
 use crate::manifest::{Manifest, Source};
 

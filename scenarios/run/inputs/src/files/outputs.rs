@@ -49,14 +49,15 @@ pub fn listed<'a>(folder: &Folder, paths: impl Iterator<Item = &'a Path>) -> BTr
     outputs
 }
 
-/// While a test runs, the writer may have temporary files for another: `.a.snapshot.123.tmp`, `.wavetank-123/…`.
+/// While a test runs, the writer may have temporary files for another: `.a.snapshot.Xy12zA`, `.wavetank-123/…`.
 fn is_being_written(path: &Path) -> bool {
     let is_process = |text: &str| text.parse::<u32>().is_ok();
+    let is_random = |text: &str| text.len() == 6 && text.bytes().all(|byte| byte.is_ascii_alphanumeric());
     let is_updated = |file: &str| [".snapshot", ".md", ".mdx"].iter().any(|ending| file.ends_with(ending));
 
     path.iter().filter_map(|name| name.to_str()).any(|name| {
-        let temporary = name.strip_suffix(".tmp").and_then(|rest| rest.rsplit_once('.'));
-        temporary.is_some_and(|(file, process)| is_updated(file) && is_process(process))
+        let temporary = name.strip_prefix('.').and_then(|rest| rest.rsplit_once('.'));
+        temporary.is_some_and(|(file, ending)| is_updated(file) && is_random(ending))
             || name.strip_prefix(".wavetank-").is_some_and(is_process)
     })
 }

@@ -1,43 +1,32 @@
-//! Writes a report atomically.
-//!
-//! The bytes go to a temporary file beside the target, which is then renamed. A reader sees either the old or the new
-//! file, and an interrupted run leaves no truncated picture.
+//! Replaces one file atomically: a reader sees the old or the new one, and an interrupted run leaves no truncated file.
 
-use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
-use crate::error::ReportError;
+use atomic_write_file::AtomicWriteFile;
 
-/// Replaces the file at `path` by `bytes` and keeps its permissions; creates missing directories.
-pub fn write_whole(path: impl AsRef<Path>, bytes: impl AsRef<[u8]>) -> Result<(), ReportError> {
-    let path = path.as_ref();
-    fill_whole(path, |out| out.write_all(bytes.as_ref()))
-        .map_err(|source| ReportError::Write { path: path.to_path_buf(), source })
-}
-
-/// The same for a file that `fill` writes; if it fails, the old file stays.
-pub fn fill_whole(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+/// Replaces a file by what `fill` writes; if that fails, the old file stays. It keeps its permissions, and missing
+/// folders are created.
+pub(super) fn fill_whole(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
     if is_stream(path) {
         return fill(&mut File::create(path)?);
     }
+
     // A link to a file stays a link: the file it leads to is replaced.
     let path = if path.is_symlink() { path.canonicalize()? } else { path.to_path_buf() };
-    let name = path.file_name().ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the path names no file"))?;
-    if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
-        fs::create_dir_all(parent)?;
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+
+    #[cfg_attr(not(unix), expect(unused_mut, reason = "only Unix has modes"))]
+    let mut options = AtomicWriteFile::options();
+    #[cfg(unix)]
+    if path.exists() {
+        // Others must not open the new file before it has the permissions of the old one.
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     }
-    let mut temporary = OsString::from(".");
-    temporary.push(name);
-    temporary.push(format!(".{}.tmp", std::process::id()));
-    let temporary = path.with_file_name(temporary);
-    let written = fill_and_sync(&temporary, &path, fill).and_then(|()| fs::rename(&temporary, &path));
-    if written.is_err() {
-        // If this fails as well, the first error is still the relevant one.
-        let _ = fs::remove_file(&temporary);
-    }
-    written
+    let mut out = BufWriter::new(options.open(&path)?);
+    fill(&mut out)?;
+    out.into_inner().map_err(io::IntoInnerError::into_error)?.commit()
 }
 
 /// Whether the path is a device or a pipe, which cannot be replaced by renaming. `/dev/stdout` and `/dev/fd/1` stand
@@ -51,43 +40,14 @@ fn is_of_system(folder: &Path) -> bool {
     folder == Path::new("/dev/fd") || folder.starts_with("/proc")
 }
 
-/// Writes a new file that is to take the place of `old`.
-fn fill_and_sync(path: &Path, old: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
-    let mut out = BufWriter::new(create_instead(path, old)?);
-    fill(&mut out)?;
-    out.into_inner()?.sync_all()
-}
-
-/// Creates an empty file at `path` with the permissions and, if possible, the owner of `old`, which it is to replace. A
-/// link at `path` is removed, not followed.
-pub fn create_instead(path: &Path, old: &Path) -> io::Result<File> {
-    // If something stays there, creating the file fails.
-    let _ = fs::remove_file(path);
-    let old = fs::metadata(old).ok().filter(fs::Metadata::is_file);
-    let mut options = File::options();
-    #[cfg(unix)]
-    if old.is_some() {
-        // Others must not open it before it has its permissions.
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    }
-    let file = options.write(true).create_new(true).open(path)?;
-    if let Some(old) = old {
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::{MetadataExt, fchown};
-            // Only root can give a file away; a member of the group can keep that.
-            let _ = fchown(&file, Some(old.uid()), Some(old.gid())).or_else(|_| fchown(&file, None, Some(old.gid())));
-        }
-        // Some file systems have no permissions.
-        let _ = file.set_permissions(old.permissions());
-    }
-    Ok(file)
-}
-
 #[cfg(test)]
 #[expect(clippy::disallowed_methods, reason = "what was written is read again")]
 mod tests {
     use super::*;
+
+    fn write_whole(path: impl AsRef<Path>, bytes: impl AsRef<[u8]>) -> io::Result<()> {
+        fill_whole(path.as_ref(), |out| out.write_all(bytes.as_ref()))
+    }
 
     fn directory(name: &str) -> std::path::PathBuf {
         let directory = std::env::temp_dir().join(format!("wavetank-output-{}-{name}", std::process::id()));
@@ -107,12 +67,11 @@ mod tests {
     }
 
     #[test]
-    fn error_names_the_path_and_leaves_no_temporary_file() {
+    fn a_folder_in_the_way_is_an_error_and_no_temporary_file_stays() {
         let root = directory("error");
         let path = root.join("taken");
         fs::create_dir_all(path.join("not-empty")).unwrap();
-        let message = write_whole(&path, "x").unwrap_err().to_string();
-        assert!(message.contains("taken"), "{message}");
+        assert!(write_whole(&path, "x").is_err());
         assert_eq!(fs::read_dir(&root).unwrap().count(), 1);
         fs::remove_dir_all(root).unwrap();
     }
@@ -129,11 +88,14 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_link_stays_a_link() {
+    fn a_link_stays_a_link_and_its_file_keeps_its_permissions() {
+        use std::os::unix::fs::PermissionsExt;
         let root = directory("link");
         std::os::unix::fs::symlink("chart.svg", root.join("latest.svg")).unwrap();
         fs::write(root.join("chart.svg"), "old").unwrap();
+        fs::set_permissions(root.join("chart.svg"), fs::Permissions::from_mode(0o640)).unwrap();
         write_whole(root.join("latest.svg"), "new").unwrap();
+        assert_eq!(root.join("chart.svg").metadata().unwrap().permissions().mode() & 0o777, 0o640);
         assert!(root.join("latest.svg").is_symlink());
         assert_eq!(fs::read_to_string(root.join("chart.svg")).unwrap(), "new");
         fs::remove_dir_all(root).unwrap();
