@@ -20,7 +20,7 @@ mod plots;
 use serde::Serialize;
 
 use self::over_time::Row;
-use crate::csv;
+use crate::csv::Csv;
 use crate::error::ReportError;
 use crate::painting::canvas::{self, Anchor, Area, Scene, Text};
 use crate::painting::font::{self, Weight};
@@ -244,32 +244,29 @@ impl Comparison {
 
     /// A line for each run, with the percentiles of that run alone.
     pub fn csv(&self) -> String {
-        let mut out = "variant,seed,pods,pending,nodes,used_nodes,node_deviation,node_skew,zone_skew,cpu_used_percent,\
-            memory_used_percent,cpu_stranded_percent,memory_stranded_percent,pending_p50_ns,pending_p95_ns,pending_p99_ns,\
-            downtime_ns,restarts,requests_served,requests_lost,requests_unanswered"
-            .to_owned();
+        const COLUMNS: &str = "variant seed pods pending nodes used_nodes node_deviation node_skew zone_skew \
+            cpu_used_percent memory_used_percent cpu_stranded_percent memory_stranded_percent pending_p50_ns \
+            pending_p95_ns pending_p99_ns downtime_ns restarts requests_served requests_lost requests_unanswered";
         let keys = over_time::list_keys(&self.variants);
-        out.extend(keys.iter().map(|key| format!(",{}", csv::quoted(key))));
-        out.push('\n');
+        let mut out = Csv::with_line_feeds();
+        out.row(COLUMNS.split(' ').chain(keys.iter().map(String::as_str)));
+
+        let maybe = |value: Option<u64>| value.map_or(String::new(), |value| value.to_string());
         for variant in &self.variants {
             for (seed, m) in &variant.runs {
-                let maybe = |value: Option<u64>| value.map_or(String::new(), |value| value.to_string());
-                let name = csv::quoted(&variant.name);
-                let whole = [m.pods, m.pending, m.nodes, m.used_nodes].map(|number| number.to_string()).join(",");
                 let shares = [m.cpu_used, m.memory_used, m.cpu_stranded, m.memory_stranded];
-                let shares = shares.map(|share| format!("{share:.3}")).join(",");
-                let waits = [50, 95, 99].map(|percent| maybe(m.wait(percent))).join(",");
-                let deviation = m.node_deviation;
-                let skew = m.node_skew;
-                let zones = maybe(m.zone_skew);
                 let Totals { downtime, restarts, requests_served, requests_lost, requests_unanswered } = m.totals;
-                let totals =
-                    [downtime, restarts, requests_served, requests_lost, requests_unanswered].map(maybe).join(",");
-                out += &format!("{name},{seed},{whole},{deviation:.3},{skew},{zones},{shares},{waits},{totals}");
-                out += &over_time::write_cells(&m.allocation, &keys);
+                let mut row = vec![variant.name.clone(), seed.to_string()];
+                row.extend([m.pods, m.pending, m.nodes, m.used_nodes].map(|number| number.to_string()));
+                row.extend([format!("{:.3}", m.node_deviation), m.node_skew.to_string(), maybe(m.zone_skew)]);
+                row.extend(shares.map(|share| format!("{share:.3}")));
+                row.extend([50, 95, 99].map(|percent| maybe(m.wait(percent))));
+                row.extend([downtime, restarts, requests_served, requests_lost, requests_unanswered].map(maybe));
+                row.extend(over_time::write_cells(&m.allocation, &keys));
+                out.row(row);
             }
         }
-        out
+        out.finish()
     }
 
     /// The chart as SVG.
@@ -368,7 +365,7 @@ mod tests {
         assert!(
             comparison
                 .csv()
-                .contains("\"a\",1,10,0,5,3,0.000,0,,50.000,0.000,0.000,0.000,1000000,3000000,3000000,,,,,\n")
+                .contains("\na,1,10,0,5,3,0.000,0,,50.000,0.000,0.000,0.000,1000000,3000000,3000000,,,,,\n")
         );
     }
 

@@ -190,13 +190,12 @@ fn name_column(metric: &Metric) -> String {
 }
 
 /// The cells of a run in these columns, with the end of the line.
-pub(super) fn write_cells(allocation: &Allocation, columns: &[String]) -> String {
+pub(super) fn write_cells(allocation: &Allocation, columns: &[String]) -> Vec<String> {
     let metrics = list_all_metrics(allocation);
-    let mut cells = String::new();
+    let mut cells = Vec::new();
     for column in columns {
-        cells.push(',');
         let value = metrics.iter().find(|metric| name_column(metric) == *column).and_then(|metric| metric.value);
-        cells.extend(value.map(|value| ((value * 1e3).round() / 1e3).to_string()));
+        cells.push(value.map_or(String::new(), |value| ((value * 1e3).round() / 1e3).to_string()));
     }
-    cells + "\n"
+    cells
 }

@@ -1,7 +1,6 @@
 //! Pods, nodes and replicas over time, counted from the writes in a trace.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 
 use kernel::Instant;
 use objects::{ConditionStatus, Key, Kind, Phase};
@@ -10,7 +9,7 @@ use protocol::trace::note::{Change, PodState};
 use protocol::trace::{Record, What};
 
 use crate::choosing::from_trace::Reported;
-use crate::csv::field;
+use crate::csv::Csv;
 use crate::reading::history::pods as history;
 
 /// Pods by state.
@@ -67,7 +66,7 @@ pub struct Rows {
     shown: Counts,
     /// Nodes by name and whether each is ready.
     nodes: BTreeMap<Key, bool>,
-    text: String,
+    out: Csv,
 }
 
 impl Rows {
@@ -76,8 +75,8 @@ impl Rows {
         let nodes = setup.nodes.iter().map(|node| (Key::new("", &node.name), true)).collect();
         let pods = Pods::default();
         let shown = Counts::default();
-        let text = String::new();
-        let mut rows = Rows { reported: Reported::new(setup), zero, pods, shown, nodes, text };
+        let out = Csv::with_crlf();
+        let mut rows = Rows { reported: Reported::new(setup), zero, pods, shown, nodes, out };
         rows.row(zero, "nodes", "all", "ready", setup.nodes.len() as i64);
         rows
     }
@@ -107,7 +106,7 @@ impl Rows {
 
     /// The rows, without a header.
     pub fn finish(self) -> String {
-        self.text
+        self.out.finish()
     }
 
     fn pod_rows(&mut self, at: Instant) {
@@ -144,6 +143,6 @@ impl Rows {
     fn row(&mut self, at: Instant, quantity: &str, subject: &str, statistic: &str, value: i64) {
         let at = at.as_nanos().saturating_sub(self.zero.as_nanos());
         let seconds = at as f64 / 1e9;
-        let _ = write!(self.text, "{seconds},{quantity},{},{statistic},{value},\r\n", field(subject));
+        self.out.row([&seconds.to_string(), quantity, subject, statistic, &value.to_string(), ""]);
     }
 }

@@ -6,12 +6,13 @@
 //! [`crate::csv`].
 
 use super::model::{Chart, Panel, Unit};
-use crate::csv;
+use crate::csv::Csv;
 use crate::duration::{SECOND, decimal};
 
 /// The content of a CSV file.
 pub fn csv(chart: &Chart) -> String {
-    let mut out = Rows { text: String::from("seconds,quantity,subject,statistic,value,unit\r\n") };
+    let mut out = Rows(Csv::with_crlf());
+    out.0.row(["seconds", "quantity", "subject", "statistic", "value", "unit"]);
     for panel in &chart.panels {
         out.panel(panel);
     }
@@ -22,19 +23,17 @@ pub fn csv(chart: &Chart) -> String {
     for mark in &chart.marks {
         out.row(mark.at, ["mark", &mark.label, "", "", ""]);
     }
-    out.text
+    out.0.finish()
 }
 
 /// Further rows of that file: the texts of what the script has expected, as subjects of the quantity `expectation`.
 pub fn expectation_rows(texts: &[String]) -> String {
-    let mut out = Rows { text: String::new() };
+    let mut out = Rows(Csv::with_crlf());
     texts.iter().for_each(|text| out.row(0, ["expectation", text, "", "", ""]));
-    out.text
+    out.0.finish()
 }
 
-struct Rows {
-    text: String,
-}
+struct Rows(Csv);
 
 impl Rows {
     fn panel(&mut self, panel: &Panel) {
@@ -57,12 +56,7 @@ impl Rows {
     }
 
     fn row(&mut self, at: u64, fields: [&str; 5]) {
-        self.text.push_str(&seconds(at));
-        for field in fields {
-            self.text.push(',');
-            self.text.push_str(&csv::field(field));
-        }
-        self.text.push_str("\r\n");
+        self.0.row([seconds(at).as_str()].into_iter().chain(fields));
     }
 }
 

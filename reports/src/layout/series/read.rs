@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::model::{Hue, Limit, Line, Panel, Period, Point, Unit};
+use crate::csv::read_rows;
 
 /// Names and titles of the quantities.
 const TITLES: [(&str, &str); 20] = [
@@ -35,8 +36,7 @@ const TITLES: [(&str, &str); 20] = [
 /// The panels of a file written by [`super::csv()`]. Rows that are not understood are skipped.
 pub fn read_csv(text: &str) -> Vec<Panel> {
     let mut panels: Vec<Panel> = Vec::new();
-    for row in text.lines().skip(1) {
-        let fields = fields(row);
+    for fields in read_rows(text).skip(1) {
         let [seconds, quantity, subject, statistic, value, unit] = &fields[..] else { continue };
         let Some(at) = scaled(seconds, 9) else { continue };
         if matches!(quantity.as_str(), "mark" | "fault" | "expectation") {
@@ -51,14 +51,6 @@ pub fn read_csv(text: &str) -> Vec<Panel> {
     panels.iter_mut().for_each(color);
     add_gaps(&mut panels);
     panels
-}
-
-/// The texts that [`super::expectation_rows`] has written.
-pub fn read_expectations(text: &str) -> Vec<String> {
-    text.lines()
-        .filter(|row| row.starts_with("0,expectation,"))
-        .filter_map(|row| fields(row).into_iter().nth(2))
-        .collect()
 }
 
 /// Quantities that have a value for each change instead of regular samples.
@@ -185,30 +177,6 @@ fn scaled(text: &str, digits: usize) -> Option<u64> {
     whole.parse::<u64>().ok()?.checked_mul(10_u64.pow(digits as u32))?.checked_add(part)
 }
 
-/// The fields of a row (RFC 4180), without the apostrophe that keeps a spreadsheet from reading a formula.
-fn fields(row: &str) -> Vec<String> {
-    let mut fields = vec![String::new()];
-    let mut quoted = false;
-    let mut letters = row.chars().peekable();
-    while let Some(letter) = letters.next() {
-        match letter {
-            '"' if quoted && letters.peek() == Some(&'"') => {
-                letters.next();
-                fields.last_mut().iter_mut().for_each(|field| field.push('"'));
-            }
-            '"' => quoted = !quoted,
-            ',' if !quoted => fields.push(String::new()),
-            _ => fields.last_mut().iter_mut().for_each(|field| field.push(letter)),
-        }
-    }
-    for field in &mut fields {
-        if let Some(rest) = field.strip_prefix('\'').filter(|rest| rest.starts_with(['=', '+', '-', '@'])) {
-            *field = rest.to_owned();
-        }
-    }
-    fields
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -233,7 +201,6 @@ mod tests {
         };
         let chart = super::super::Chart { panels: vec![panel.clone()], end: 9, ..Default::default() };
         assert_eq!(read_csv(&super::super::csv(&chart)), [panel]);
-        assert_eq!(fields(r#"1,"a ""b"", c",'=1,"#), ["1", "a \"b\", c", "=1", ""]);
         assert!(read_csv("what\n1,2\nx,y,z,a,b,c\n").is_empty());
     }
 

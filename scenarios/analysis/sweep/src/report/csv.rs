@@ -3,32 +3,16 @@
 //! What is not there is empty.
 
 use script::Figure;
-use wavetank_reports::csv::field;
+use wavetank_reports::csv::Csv;
 
 use super::Report;
 use crate::analysis::Spread;
 use crate::table::{Configuration, Table};
 
-/// A table that is written row by row.
-struct Rows(String);
-
-impl Rows {
-    fn new<'a>(names: impl IntoIterator<Item = &'a str>) -> Rows {
-        let mut rows = Rows(String::new());
-        rows.row(super::distinct(names));
-        rows
-    }
-
-    fn row(&mut self, cells: impl IntoIterator<Item = String>) {
-        for (place, cell) in cells.into_iter().enumerate() {
-            if place > 0 {
-                self.0.push(',');
-            }
-            // A negative number is no formula.
-            self.0 += &if cell.parse::<f64>().is_ok() { cell.into() } else { field(&cell) };
-        }
-        self.0.push('\n');
-    }
+fn with_header<'a>(names: impl IntoIterator<Item = &'a str>) -> Csv {
+    let mut rows = Csv::with_line_feeds();
+    rows.row(super::distinct(names));
+    rows
 }
 
 fn settings(table: &Table, configuration: &Configuration) -> Vec<String> {
@@ -39,7 +23,7 @@ fn settings(table: &Table, configuration: &Configuration) -> Vec<String> {
 pub fn runs(table: &Table) -> String {
     let figures = table.columns.iter().map(|column| column.name.as_str());
     let names = table.settings.iter().map(String::as_str).chain(["seed", "ending", "messages"]);
-    let mut rows = Rows::new(names.chain(figures));
+    let mut rows = with_header(names.chain(figures));
     for (configuration, run) in table.runs() {
         let about = [run.seed.to_string(), run.end.word().to_owned(), run.end.messages().join("; ")];
         let figures = run.values.iter().map(|value| match value {
@@ -49,7 +33,7 @@ pub fn runs(table: &Table) -> String {
         });
         rows.row(settings(table, configuration).into_iter().chain(about).chain(figures));
     }
-    rows.0
+    rows.finish()
 }
 
 /// `figures.csv`: the spread of each figure in each configuration. Of yes and no, `median` is the share of yes.
@@ -69,7 +53,7 @@ pub fn figures(report: &Report) -> String {
         "p95_high",
     ];
     let table = &report.table;
-    let mut rows = Rows::new(table.settings.iter().map(String::as_str).chain(COLUMNS));
+    let mut rows = with_header(table.settings.iter().map(String::as_str).chain(COLUMNS));
     for summary in &report.summaries {
         for (configuration, spread) in table.configurations.iter().zip(&summary.spreads) {
             let values = match spread {
@@ -91,13 +75,13 @@ pub fn figures(report: &Report) -> String {
             rows.row(settings(table, configuration).into_iter().chain(about).chain(values));
         }
     }
-    rows.0
+    rows.finish()
 }
 
 /// `bands.csv`: quantiles of quantities over virtual time.
 pub fn bands(table: &Table) -> String {
     const COLUMNS: [&str; 7] = ["quantity", "unit", "seconds", "runs", "p5", "median", "p95"];
-    let mut rows = Rows::new(table.settings.iter().map(String::as_str).chain(COLUMNS));
+    let mut rows = with_header(table.settings.iter().map(String::as_str).chain(COLUMNS));
     for configuration in &table.configurations {
         for (name, unit) in configuration.bands.names() {
             for one in configuration.bands.quantiles(name, &super::PARTS) {
@@ -107,5 +91,5 @@ pub fn bands(table: &Table) -> String {
             }
         }
     }
-    rows.0
+    rows.finish()
 }
