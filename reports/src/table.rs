@@ -1,7 +1,9 @@
 //! Text tables with aligned columns, for terminals and transcripts.
 //!
 //! Columns are separated by two blanks, lines have no trailing blanks, and the header can be underlined. Widths are
-//! counted in characters.
+//! counted in the columns of a terminal, of which a Chinese character takes two.
+
+use textwrap::core::display_width;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Align {
@@ -47,15 +49,18 @@ impl Table {
     fn widths(&self) -> Vec<usize> {
         let width = |column: usize| {
             let cells = self.rows.iter().filter_map(|row| row.get(column));
-            cells.chain(self.header.get(column)).map(|cell| cell.chars().count()).max().unwrap_or(0)
+            cells.chain(self.header.get(column)).map(|cell| display_width(cell)).max().unwrap_or(0)
         };
         (0..self.header.len()).map(width).collect()
     }
 
     fn line(&self, cells: &[String], widths: &[usize]) -> String {
-        let padded = cells.iter().zip(widths).zip(&self.align).map(|((cell, &width), align)| match align {
-            Align::Left => format!("{cell:<width$}"),
-            Align::Right => format!("{cell:>width$}"),
+        let padded = cells.iter().zip(widths).zip(&self.align).map(|((cell, width), align)| {
+            let blanks = " ".repeat(width - display_width(cell));
+            match align {
+                Align::Left => format!("{cell}{blanks}"),
+                Align::Right => format!("{blanks}{cell}"),
+            }
         });
         let line: Vec<String> = padded.collect();
         line.join("  ").trim_end().to_string()
@@ -103,6 +108,13 @@ rollout         12  slow
 scale-down €     3
 ";
         assert_eq!(table.to_string(), expected);
+    }
+
+    #[test]
+    fn wide_and_combining_characters_keep_the_columns() {
+        let mut table = Table::new([("name", Align::Left), ("n", Align::Right)]);
+        table.row(["漢字漢", "1"]).row(["e\u{301}", "字"]);
+        assert_eq!(table.to_string(), "name     n\n漢字漢   1\ne\u{301}       字\n");
     }
 
     #[test]

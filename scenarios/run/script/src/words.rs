@@ -134,33 +134,21 @@ fn here_document(text: &str) -> Result<(String, Option<String>), String> {
 
 /// Takes away the indentation all lines share; ends the text with a line break.
 pub fn undent(text: &str) -> String {
-    let lines: Vec<&str> = text.lines().collect();
-    let indent = lines.iter().filter(|line| !line.trim().is_empty()).map(|line| indent_of(line)).min().unwrap_or(0);
-    lines.iter().map(|line| line.get(indent..).unwrap_or("").trim_end_matches('\r').to_owned() + "\n").collect()
+    // A blank line with a tab must not count as less indented.
+    let lines = text.lines().flat_map(|line| [if line.trim().is_empty() { "" } else { line }, "\n"]);
+    textwrap::dedent(&String::from_iter(lines))
 }
 
 /// Takes away the indentation all lines share, and blank lines around the text; ends it with a line break.
 pub fn dedent(text: &str) -> String {
-    let lines: Vec<&str> = text.lines().collect();
-    let first = lines.iter().position(|line| !line.trim().is_empty()).unwrap_or(0);
-    let last = lines.iter().rposition(|line| !line.trim().is_empty()).map_or(0, |last| last + 1);
-    let body = lines.get(first..last).unwrap_or_default();
-    let indent = body.iter().filter(|line| !line.trim().is_empty()).map(|line| indent_of(line)).min().unwrap_or(0);
-    let mut out = String::with_capacity(text.len());
-    for line in body {
-        out.push_str(line.get(indent..).unwrap_or("").trim_end_matches('\r'));
-        out.push('\n');
-    }
-    out
+    let text = undent(text);
+    let body = text.trim_matches('\n');
+    if body.is_empty() { String::new() } else { format!("{body}\n") }
 }
 
 /// Text on one line, for a heading.
 pub fn one_line(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
-}
-
-fn indent_of(line: &str) -> usize {
-    line.len() - line.trim_start_matches(' ').len()
 }
 
 #[cfg(test)]
@@ -221,6 +209,7 @@ mod tests {
     #[test]
     fn shared_indentation_goes() {
         assert_eq!(dedent("\n    a:\n      - b\n\n    c: d\n  "), "a:\n  - b\n\nc: d\n");
+        assert_eq!(dedent("\ta:\r\n \r\n\t  b: c"), "a:\n\n  b: c\n");
         assert_eq!(dedent("x"), "x\n");
         assert_eq!(dedent(""), "");
     }

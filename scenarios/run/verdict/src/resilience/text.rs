@@ -1,9 +1,7 @@
 //! The resilience report as text: two tables.
 
-use std::fmt::Write;
-
 use simulation::duration;
-use wavetank_reports::table::cut;
+use wavetank_reports::table::{Align, Table, cut};
 
 use super::Resilience;
 
@@ -60,19 +58,9 @@ fn shortened(row: Vec<String>) -> Vec<String> {
 
 /// A table with aligned columns.
 pub(crate) fn table(heads: &[&str], rows: Vec<Vec<String>>) -> String {
-    let head = heads.iter().map(|head| (*head).to_owned()).collect();
-    let rows: Vec<Vec<String>> = std::iter::once(head).chain(rows).collect();
-    let width = |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count()).max();
-    let widths: Vec<usize> = (0..heads.len()).map(|column| width(column).unwrap_or(0)).collect();
-    let mut out = String::new();
-    for row in &rows {
-        let mut line = String::new();
-        for (cell, width) in row.iter().zip(&widths) {
-            // Writing to a string cannot fail.
-            let _ = write!(line, "{cell:width$}  ");
-        }
-        out.push_str(line.trim_end());
-        out.push('\n');
+    let mut table = Table::new(heads.iter().map(|head| (*head, Align::Left)));
+    for row in rows {
+        table.row(row);
     }
-    out
+    table.to_string()
 }
