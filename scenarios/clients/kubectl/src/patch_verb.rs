@@ -1,7 +1,6 @@
 //! `kubectl patch`.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/kubectl/pkg/cmd/patch/patch.go.
-//! Left out, in the limits as "YAML's flow style": the refusal of such a patch.
 
 use api::resources::Resource;
 use api::yaml;
@@ -47,10 +46,9 @@ pub(crate) fn patch(session: &mut Session, args: &Args) -> Step<()> {
             return Err(Failure::message(text).into());
         }
     };
-    // kubectl passes on whatever begins like JSON. A call holds only values, so such a text goes as a string.
-    // Released scripts have patches in YAML's flow style, such as `{spec: {replicas: 3}}`, which therefore still work.
-    let is_flow_yaml = text.contains(": ") && yaml::value(&text).is_ok();
-    let is_meant_as_json = text.trim_start().starts_with('{') && !is_flow_yaml;
+    // kubectl passes on whatever begins with a brace, even YAML in flow style, and the API server then refuses it. A
+    // call holds only values, so such a text goes as a string.
+    let is_meant_as_json = text.trim_start().starts_with('{');
     let malformed = if is_meant_as_json { go_json::check(text.as_bytes()).err() } else { None };
     let body = match malformed {
         Some(_) => Value::String(text),

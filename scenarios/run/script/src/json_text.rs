@@ -1,9 +1,8 @@
 //! `to_json` and `parse_json` of scripts: JSON as RFC 8259 has it, whatever the text holds.
 //!
-//! Rhai's own functions write strings as Rust does (`\u{200d}`) and read them as Rhai does. `parse_json` still accepts
-//! what only Rhai's reader accepts, such as a comma after the last entry.
+//! Rhai's own functions write strings as Rust does (`\u{200d}`), and read texts that are not JSON.
 
-use rhai::{Array, Dynamic, Engine, Map, NativeCallContext};
+use rhai::{Array, Dynamic, Engine, Map};
 use serde_json::{Number, Value};
 
 use crate::convert::to_script;
@@ -15,7 +14,7 @@ pub(super) fn register(engine: &mut Engine) {
     // Rhai has a `to_json` for maps, which an exact match would prefer to that of any value.
     engine.register_fn("to_json", |map: &mut Map| of_map(map).to_string());
     engine.register_fn("to_json", |value: Dynamic| of(&value).to_string());
-    engine.register_fn("parse_json", |context: NativeCallContext<'_>, text: &str| parse(&context, text));
+    engine.register_fn("parse_json", parse);
 }
 
 /// Any value of a script as JSON. Values without a JSON form become text; numbers that are not finite become `null`.
@@ -51,14 +50,10 @@ fn of_map(map: &Map) -> Value {
     Value::Object(map.iter().map(|(name, field)| (name.to_string(), of(field))).collect())
 }
 
-pub(super) fn parse(context: &NativeCallContext<'_>, text: &str) -> Fallible<Dynamic> {
-    match serde_json::from_str::<Value>(text.trim_start_matches('\u{feff}')) {
+pub(super) fn parse(text: &str) -> Fallible<Dynamic> {
+    match serde_json::from_str::<Value>(text) {
         Ok(value) => Ok(to_script(&value)),
-        Err(problem) => context
-            .engine()
-            .parse_json(text, true)
-            .map(Dynamic::from)
-            .map_err(|_| Problem::new(format!("`parse_json` is given text that is not JSON: {problem}")).into()),
+        Err(problem) => Err(Problem::new(format!("`parse_json` is given text that is not JSON: {problem}")).into()),
     }
 }
 
@@ -120,10 +115,11 @@ mod tests {
     }
 
     #[test]
-    fn what_only_rhai_reads_is_still_read_and_the_rest_is_an_error() {
-        assert_eq!(engine().eval::<i64>("parse_json(`{\"a\": 7,}`).a").unwrap(), 7);
-        let error = *engine().eval::<Dynamic>("parse_json(`{\"a\": `)").unwrap_err();
-        let EvalAltResult::ErrorRuntime(problem, _) = error else { panic!("{error}") };
-        assert!(problem.cast::<Problem>().message.contains("not JSON"));
+    fn what_is_not_json_is_an_error() {
+        for text in [r#"{"a": "#, r#"{"a": 7,}"#, "{a: 7}", r#"{"a": 1 + 1}"#] {
+            let error = *engine().eval::<Dynamic>(&format!("parse_json(`{text}`)")).unwrap_err();
+            let EvalAltResult::ErrorRuntime(problem, _) = error else { panic!("{error}") };
+            assert!(problem.cast::<Problem>().message.contains("not JSON"), "{text}");
+        }
     }
 }

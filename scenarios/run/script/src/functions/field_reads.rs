@@ -96,7 +96,7 @@ fn register_sources(engine: &mut Engine, shared: &Shared) {
         if text.trim().is_empty() && borrow(&host).is_waiting {
             return Err(report_missing("JSON text", context.call_position()));
         }
-        let mut value = json_text::parse(&context, text)?;
+        let mut value = json_text::parse(text)?;
         borrow(&host).secrets.note_parsed(text, &value);
         tag_manifest(&mut borrow(&host), &mut value);
         Ok(value)

@@ -15,6 +15,27 @@ fn outputs_go_through_pipes_into_files_and_into_other_commands() {
 }
 
 #[test]
+fn a_patch_that_begins_with_a_brace_must_be_json() {
+    well(
+        r#"cluster(#{ nodes: 1 });
+        kubectl("create deployment web --image=nginx:1.25");
+        shell("echo '{spec: {replicas: 3}}' > patch.yaml");
+        let why = "invalid character 's' looking for beginning of object key string";
+        for patch in ["-p '{spec: {replicas: 3}}'", "--patch-file patch.yaml"] {
+            for kind in ["strategic", "merge", "json"] {
+                let step = if kind == "strategic" { "" } else { "error decoding patch: " };
+                let refused = kubectl(`patch deployment web --type ${kind} ${patch}`);
+                expect_eq(refused.stderr, "Error from server (BadRequest): " + step + why + "\n", kind);
+            }
+        }
+        kubectl("patch deployment web -p 'spec: {replicas: 2}'");
+        expect_eq(get("deployment/web").replicas, 2, "other YAML is converted");
+        kubectl("patch deployment web --type json -p '[{op: replace, path: /spec/replicas, value: 4}]'");
+        expect_eq(get("deployment/web").replicas, 4, "so is a list in flow style");"#,
+    );
+}
+
+#[test]
 fn a_pod_for_one_command_shows_its_output_and_goes() {
     well(
         r#"cluster(#{ nodes: 1 });
