@@ -25,7 +25,6 @@ use super::error::{CommandError, CommandResult, ErrorKind};
 use super::mix_ups::{expect_manifests, hint_for_chart_file, hints_for_scripts};
 use super::read_scheduler_file;
 use super::run::{clock, read_profile};
-use super::seeds::note_count;
 use super::shell_words::{path_word, word};
 use super::signals;
 use super::terminal::{progress, write_stderr};
@@ -249,24 +248,12 @@ fn group(text: &str) -> Result<Option<Group>, &'static str> {
 
 /// Reads the value of `--seeds`.
 pub(super) fn seeds(text: &str) -> Result<SeedList, SeedsError> {
-    let list: SeedList = text.parse()?;
-    match list.bare_number() {
-        Some(0) => Err(SeedsError::EmptyRange("1..0".to_owned())),
-        Some(count) => SeedList::from(1..=count).at_most(MAX_SEEDS).map(|_| list),
-        None => list.distinct().at_most(MAX_SEEDS),
-    }
+    SeedList::from_option(text)?.at_most(MAX_SEEDS)
 }
 
 /// The seeds to run, at least one.
 pub(super) fn chosen_seeds(seed: Option<u64>, seeds: &SeedList) -> Vec<u64> {
-    match (seed, seeds.bare_number()) {
-        (Some(seed), _) => vec![seed],
-        (None, Some(count)) => {
-            note_count(count);
-            (1..=count).collect()
-        }
-        (None, None) => seeds.iter().collect(),
-    }
+    seed.map_or_else(|| seeds.iter().collect(), |seed| vec![seed])
 }
 
 /// Reads the value of `--fail-on`.

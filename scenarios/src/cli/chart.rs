@@ -58,9 +58,6 @@ Examples:
 pub(super) struct ChartArgs {
     #[command(flatten)]
     run: WhichRun,
-    /// Older spelling of --run
-    #[arg(value_name = "RUN", hide = true, conflicts_with = "run")]
-    older_run: Option<PathBuf>,
     /// TOML file that describes the figure. Options on the command line override its keys
     #[arg(long, value_name = "FILE")]
     figure: Option<PathBuf>,
@@ -152,7 +149,7 @@ pub(super) fn chart(args: &ChartArgs) -> CommandResult {
 fn drawn(args: &ChartArgs) -> Result<String, CommandError> {
     let request = request(args)?;
     if args.choose {
-        let run = args.run.open(args.older_run.as_deref())?;
+        let run = args.run.open()?;
         follow_stored_run(&run);
         return choose::write_page(&request, &run, &charts::theme(run.folder(), &args.font)?, &args.output);
     }
@@ -166,11 +163,11 @@ fn drawn(args: &ChartArgs) -> Result<String, CommandError> {
 
     let formats = args.output.iter().filter(|_| !request.moves).map(|path| Picture::of(&path.to_string_lossy()));
     let mut formats = formats.collect::<Result<Vec<Picture>, _>>()?;
-    let run = args.run.open(args.older_run.as_deref())?;
+    let run = args.run.open()?;
     follow_stored_run(&run);
     let theme = charts::theme(run.folder(), &args.font)?.with_framing(request.framing);
     if request.moves && args.words {
-        let film = film_request::film(&request.request(), &run, &theme)?;
+        let film = film_request::film(&request, &run, &theme)?;
         return Ok(film.words_toml());
     }
     if request.moves {
@@ -180,7 +177,7 @@ fn drawn(args: &ChartArgs) -> Result<String, CommandError> {
             has_frames: request.has_frames,
             is_transparent: request.framing.is_transparent,
         };
-        return architecture::write(&request.request(), &run, &theme, &files);
+        return architecture::write(&request, &run, &theme, &files);
     }
 
     let drawn = request.figure(&run, &run.name(), &theme)?;

@@ -71,11 +71,8 @@ pub(super) struct CheckArgs {
     /// wavetank.toml]
     #[arg(value_name = "CLUSTER")]
     from: Vec<PathBuf>,
-    /// The same, as `what-if` takes it
-    #[arg(long = "cluster", alias = "from", value_name = "FILE", hide = true)]
-    named: Vec<PathBuf>,
-    /// Seeds to run, such as 1..5 or 1,3-5,7; a single number N means 1..N. Each failure gets the worst verdict of all
-    /// seeds [default: the seed in wavetank.toml, or 1]
+    /// Seeds to run, such as 1..5 or 1,3-5,7. Each failure gets the worst verdict of all seeds [default: the seed in
+    /// wavetank.toml, or 1]
     #[arg(long, value_name = "SEEDS", value_parser = asking::seeds)]
     seeds: Option<SeedList>,
     /// Run a single seed
@@ -133,7 +130,7 @@ pub(super) struct CheckArgs {
     #[command(flatten)]
     strict: Strict,
     /// Manifests to apply to the cluster: a file, a folder, a kustomization, or - for standard input; may be repeated
-    #[arg(long, short = 'f', short_alias = 'k', value_name = "FILE", help_heading = OF_CHANGE)]
+    #[arg(long, short = 'f', value_name = "FILE", help_heading = OF_CHANGE)]
     filename: Vec<PathBuf>,
     /// The manifests before the change: a git revision, or files. Objects and fields that exist only in the base are
     /// treated as deleted
@@ -281,7 +278,7 @@ impl CheckArgs {
     fn first_file(&self, inputs: &Inputs) -> places::Place {
         let rendered = inputs.environments.iter().flat_map(|files| files.after.iter().chain([&*files.cluster]));
         let files = rendered.flat_map(|it| &it.objects).map(|object| &object.origin.file);
-        let mut all = self.from.iter().chain(&self.named).chain(files);
+        let mut all = self.from.iter().chain(files);
         places::Place::new(all.find(|path| UserFiles::real().has_file(path)).unwrap_or(&PROJECT_FILE.into()), 1)
     }
 
@@ -308,7 +305,6 @@ pub(super) fn check(args: &CheckArgs) -> CommandResult {
 fn checked(args: &CheckArgs, meter: &Arc<Meter>) -> CommandResult {
     let inputs = args.cluster.inputs(&Named {
         paths: &args.from,
-        cluster: &args.named,
         change: &args.filename,
         base: &args.base,
         deleted: &args.deletions().0,

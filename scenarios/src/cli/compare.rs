@@ -1,17 +1,15 @@
-//! `wavetank sweep --compare`, and its older spelling `wavetank compare`: runs one script under several configurations
-//! and shows metrics of its pods side by side.
+//! `wavetank sweep --compare`: runs one script under several configurations and shows metrics of its pods side by side.
 
 use std::path::PathBuf;
 
 use artifacts::charts;
 use artifacts::{Output, Place, Source, Written};
-use clap::Args;
 use diagnostics::PathText;
 use figures::chart_request::{Picture, named_scenes};
 use script::{Options, Unwatched};
 use serde_json::{Value, json};
 use simulation::measures;
-use sweep::seeds::{SeedList, SeedsError};
+use sweep::seeds::{Seeds, SeedsError};
 use wavetank_reports::Theme;
 use wavetank_reports::comparison::{Comparison, Variant};
 use wavetank_reports::drawing::figure::{Figure, MAX_RUNS};
@@ -20,54 +18,26 @@ use wavetank_reports::font::MissingGlyphs;
 use super::error::{CommandError, CommandResult};
 use super::read_scheduler_file;
 use super::run::{CommonArgs, read_profile};
-use super::seeds::note_single;
 use super::strict;
-use super::{assignment, figure, print, print_json, terminal, write_stderr};
+use super::{figure, print, print_json, terminal, write_stderr};
 use simulation::assumptions::Assumptions;
 use simulation::number::counted;
 
-/// The arguments of `wavetank compare`.
-#[derive(Debug, Args)]
-#[command(after_help = "\
-Runs a script under several configurations, and shows their metrics side by side. `wavetank sweep --help` describes \
-the report.
-
-Examples:
-  wavetank compare my-lab.rhai --scheduler spread.yaml --scheduler pack.yaml --seeds 1..5
-  wavetank compare my-lab.rhai --vary strategy=LeastAllocated,MostAllocated")]
+/// The arguments of `wavetank sweep` that a comparison uses.
 pub(super) struct CompareArgs {
-    /// The script to run
-    #[arg(value_name = "SCRIPT")]
     pub script: PathBuf,
-    /// KubeSchedulerConfiguration file to try instead of the script's; repeat --scheduler for each file
-    #[arg(long, value_name = "FILE")]
     pub scheduler: Vec<PathBuf>,
-    /// Values to compare for one setting of the script; each value is combined with each --scheduler
-    #[arg(long, value_name = "NAME=VALUE,…", value_parser = values)]
+    /// The name of a setting and its values, each of which is combined with each scheduler.
     pub vary: Option<(String, Vec<String>)>,
-    /// Seeds for each configuration, such as 1..5 or 1,3-5,7; a single number means only that seed [default: the
-    /// script's seed]
-    #[arg(long, value_name = "SEEDS", value_parser = seeds)]
-    pub seeds: Option<SeedList>,
-    /// Set a parameter that the script declares with `setting(…)`, or the flag of a component; may be repeated
-    #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
+    /// `None` for the script's own seed.
+    pub seeds: Option<Seeds>,
+    /// The settings that all configurations share.
     pub set: Vec<(String, String)>,
-    /// Latency profile to use instead of the script's: laptop, production, slow-disk, or a file
-    #[arg(long, value_name = "NAME|FILE")]
     pub profile: Option<String>,
-    /// TOML file that describes the chart of the runs, as for `wavetank chart`
-    #[arg(long, value_name = "FILE")]
     pub figure: Option<PathBuf>,
-    /// Print the comparison as JSON
-    #[arg(long)]
     pub json: bool,
-    /// Output folder [default: out/<name of the script>-compared]
-    #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// TrueType or OpenType font for characters that are not in the built-in font; may be repeated
-    #[arg(long, value_name = "FILE")]
     pub font: Vec<PathBuf>,
-    #[command(flatten)]
     pub common: CommonArgs,
 }
 
@@ -81,27 +51,17 @@ const COMPARE: Source = Source {
 /// Pixels of the PNG per unit of the SVG.
 const SCALE: f64 = 2.0;
 
-fn values(text: &str) -> Result<(String, Vec<String>), &'static str> {
-    let (name, values) = assignment(text)?;
-    Ok((name, values.split(',').map(str::trim).filter(|value| !value.is_empty()).map(str::to_owned).collect()))
-}
-
-pub(super) fn seeds(text: &str) -> Result<SeedList, SeedsError> {
-    let list: SeedList = text.parse()?;
-    // A list of single seeds is no typing error, however long it is.
-    list.at_most(MAX_SEEDS.max(text.split(',').count() as u64))
-}
-
 /// Runs the command.
 pub(super) fn compare(args: &CompareArgs) -> CommandResult {
+    if let Some(seeds) = args.seeds.as_ref().filter(|seeds| seeds.as_slice().len() as u64 > MAX_SEEDS) {
+        return Err(CommandError::user(SeedsError::TooMany { text: seeds.to_string(), max: MAX_SEEDS }));
+    }
+
     let script = super::mix_ups::read_script(&args.script)?;
     let place = Place::of_script(&script, args.out.as_deref(), "-compared");
     place.check()?;
     let theme = charts::theme(&script.folder, &args.font)?;
     let variants = variants(args)?;
-    if let Some(seed) = args.seeds.as_ref().and_then(SeedList::bare_number) {
-        note_single(seed);
-    }
     let mut comparison = Comparison {
         title: format!("{} under {}", script.stem(), counted(variants.len(), "configuration")),
         variants: Vec::new(),
@@ -113,7 +73,8 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
     let mut assumptions = Assumptions::default();
     for (name, options) in variants {
         let mut variant = Variant { name, runs: Vec::new() };
-        let seeds = args.seeds.as_ref().map_or(vec![None], |seeds| seeds.iter().map(Some).collect());
+        let seeds =
+            args.seeds.as_ref().map_or(vec![None], |seeds| seeds.as_slice().iter().copied().map(Some).collect());
         for seed in seeds {
             let mut options = options.clone();
             options.overrides.seed = seed.or(options.overrides.seed);
@@ -202,11 +163,6 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, CommandError> 
     if bases.is_empty() {
         bases.push((String::new(), plain));
     }
-    if values.is_empty() {
-        return Err(CommandError::user(format!(
-            "--vary {setting}= names no value; write it as --vary {setting}=A,B,C"
-        )));
-    }
     let mut variants = Vec::new();
     for (name, options) in bases {
         for value in values {
@@ -262,16 +218,4 @@ fn write(
         }
     }
     Ok(output.finish())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn seeds_are_a_range_or_a_list() {
-        let all = |text| seeds(text).map(|list| list.iter().collect::<Vec<_>>());
-        assert_eq!((all("1..3"), all("7, 2"), all("7")), (Ok(vec![1, 2, 3]), Ok(vec![7, 2]), Ok(vec![7])));
-        assert!(seeds("3..1").is_err() && seeds("x").is_err() && seeds("0..18446744073709551615").is_err());
-    }
 }

@@ -7,7 +7,7 @@ use clap::{Args, Command, CommandFactory};
 use clap_complete::Shell;
 
 use super::error::CommandResult;
-use super::overview::{about, commands};
+use super::overview::about;
 use super::{Cli, FINE, print};
 
 /// The arguments of `wavetank completions`.
@@ -27,14 +27,14 @@ pub(super) struct CompletionsArgs {
 /// Static, because the copy of a command borrows its name.
 static PROGRAM: LazyLock<Command> = LazyLock::new(Cli::command);
 
-/// A copy without the hidden commands and arguments, which are older spellings: clap would offer them.
+/// A copy without the hidden arguments, which are for wavetank's own child processes: clap would offer them.
 fn shown(command: &'static Command) -> Command {
     let arguments = command.get_arguments().filter(|argument| !argument.is_hide_set());
     Command::new(command.get_name())
         .about(about(command))
         // Such a rule may name a hidden argument, or a group.
         .args(arguments.map(|it| it.clone().required_unless_present(Resettable::Reset).requires(Resettable::Reset)))
-        .subcommands(commands(command).map(shown))
+        .subcommands(command.get_subcommands().map(shown))
 }
 
 /// Runs the command.

@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::writer::{self, Readers};
 use clap::{Args, Subcommand};
-use diagnostics::{Hint, PathText, Place};
-use simulation::hints::did_you_mean;
+use diagnostics::{PathText, Place};
 
 use super::error::{CommandError, CommandResult};
 use super::{FINE, print};
@@ -38,9 +37,9 @@ enum Control {
     /// Start a node, a zone or a process again
     Restart(Target),
     /// End all faults of the network, registries, disks, CPUs, clocks, watches and node resources
-    Heal(Ignored),
+    Heal,
     /// Stop virtual time; each request still advances it by its own latency
-    Pause(Ignored),
+    Pause,
     /// Let virtual time run again after `pause`; with a NAME, end the `hang` of that node or process
     Resume {
         /// The node or process that hangs
@@ -70,16 +69,11 @@ enum Control {
         /// A new file, such as cluster.json [default: standard output]
         #[arg(value_name = "FILE", allow_hyphen_values = true)]
         file: Option<String>,
-        #[command(flatten)]
-        more: Ignored,
     },
     /// Print a new link to the run viewer
     Page,
     /// Print the fingerprint (a hash) of the run so far; running the session script gives the same
-    Fingerprint(Ignored),
-    /// Older spellings: `go on`, and a whole command in one argument.
-    #[command(external_subcommand)]
-    Other(Vec<String>),
+    Fingerprint,
 }
 
 #[derive(Debug, Args)]
@@ -87,13 +81,6 @@ struct Target {
     /// node/worker-1, zone/a, or a process such as kube-scheduler
     #[arg(value_name = "NAME", required = true)]
     name: Vec<String>,
-}
-
-/// Further words, which have always been accepted.
-#[derive(Debug, Args)]
-struct Ignored {
-    #[arg(hide = true)]
-    words: Vec<String>,
 }
 
 impl Control {
@@ -104,56 +91,22 @@ impl Control {
             Control::Terminate(target) => ("terminate", &target.name),
             Control::Hang(target) => ("hang", &target.name),
             Control::Restart(target) => ("restart", &target.name),
-            Control::Heal(_) => ("heal", &[]),
-            Control::Pause(_) => ("pause", &[]),
+            Control::Heal => ("heal", &[]),
+            Control::Pause => ("pause", &[]),
             Control::Resume { name } => ("resume", name),
             Control::Step { time } => ("step", time),
             Control::Speed { factor } => ("speed", std::slice::from_ref(factor)),
             Control::Mark { text } => ("mark", text),
-            Control::Save { file, more } => {
-                return ["save"].into_iter().chain(file.iter().chain(&more.words).map(String::as_str)).collect();
-            }
+            Control::Save { file } => ("save", file.as_slice()),
             Control::Page => ("page", &[]),
-            Control::Fingerprint(_) => ("fingerprint", &[]),
-            Control::Other(words) => return words.iter().map(String::as_str).collect(),
+            Control::Fingerprint => ("fingerprint", &[]),
         };
         [verb].into_iter().chain(rest.iter().map(String::as_str)).collect()
     }
 }
 
-/// The error for a line that begins with no command. It needs no running cluster.
-fn unknown(line: &str) -> Option<CommandError> {
-    let verb = line.split_whitespace().next().unwrap_or_default();
-    let all = Control::augment_subcommands(clap::Command::new("ctl"));
-    let names: Vec<&str> = all.get_subcommands().map(clap::Command::get_name).collect();
-    if verb == "go" || names.contains(&verb) {
-        return None;
-    }
-    let hint = did_you_mean(verb, names.iter().copied()).map(Hint::without_label);
-    Some(
-        CommandError::user(format!(
-            "`{verb}` is not a command of `wavetank ctl`; the commands are: {}",
-            names.join(", ")
-        ))
-        .with_hints(hint),
-    )
-}
-
 /// Runs the command.
 pub(super) fn ctl(args: &CtlArgs) -> CommandResult {
-    let words = args.command.words();
-    let line = words.join(" ");
-    if let Some(error) = unknown(&line) {
-        return Err(error);
-    }
-    let file = match words[..] {
-        ["save", file] => Some(Path::new(file)),
-        ["save", _, _, ..] => {
-            return Err(CommandError::user("`save` takes one file; put a name with spaces in quotes"));
-        }
-        _ => None,
-    };
-
     let path = args.kubeconfig.clone().unwrap_or_else(kubeconfig);
     let kubeconfig = artifacts::files::read(&path).map_err(|problem| {
         CommandError::user(problem)
@@ -161,9 +114,9 @@ pub(super) fn ctl(args: &CtlArgs) -> CommandResult {
             .with_hint("start a cluster with `wavetank serve`, and run `wavetank ctl` in the same folder")
     })?;
 
-    let mut answer = https::control::send(&kubeconfig, &line)?;
-    if let Some(file) = file {
-        answer = write(file, &answer)?;
+    let mut answer = https::control::send(&kubeconfig, &args.command.words().join(" "))?;
+    if let Control::Save { file: Some(file) } = &args.command {
+        answer = write(Path::new(file), &answer)?;
     }
     print(&format!("{}\n", answer.trim_end()));
     Ok(FINE)
@@ -200,16 +153,12 @@ mod tests {
 
     #[test]
     fn the_server_gets_the_words_as_they_were_typed() {
-        let lines = "crash node/a, terminate x, hang x, restart x, heal, pause, resume, resume x, go, go on, step 10s, \
-            speed max, mark a --> b, mark -1 --kubeconfig, save, save a.json, save a b, page, fingerprint";
+        let lines = "crash node/a, terminate x, hang x, restart x, heal, pause, resume, resume x, step 10s, \
+            speed max, mark a --> b, mark -1 --kubeconfig, save, save a.json, page, fingerprint";
         for line in lines.split(", ") {
             let words: Vec<&str> = line.split(' ').collect();
             assert_eq!(parsed(&words).command.words(), words);
-            assert_eq!(parsed(&[line]).command.words().join(" "), line);
-            assert_eq!(parsed(&[&["--"], &words[..]].concat()).command.words(), words);
-            assert_eq!(unknown(line), None);
         }
-        assert_eq!(parsed(&["heal", "all"]).command.words(), ["heal"]);
     }
 
     #[test]
@@ -218,10 +167,5 @@ mod tests {
             let args = parsed(&words);
             assert_eq!((args.kubeconfig.as_deref(), args.command.words()), (Some(Path::new("k")), vec!["crash", "x"]));
         }
-    }
-
-    #[test]
-    fn a_misspelt_command_gets_the_nearest_one() {
-        assert!(unknown("crsh node/a").is_some_and(|error| error.to_string().contains("did you mean `crash`?")));
     }
 }

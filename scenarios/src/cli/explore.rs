@@ -23,7 +23,6 @@ use self::controller::FaultArgs;
 use super::allow_read::AllowRead;
 use super::controllers::ControllerArgs;
 use super::error::{CommandError, CommandResult};
-use super::json_flag::JsonFlag;
 use super::run::read_profile;
 use super::run::{clock, horizon, seed};
 use super::terminal::{self, progress};
@@ -69,7 +68,7 @@ pub(super) struct ExploreArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "controller")]
     runs: Option<u64>,
     /// Real time to spend on searching and shrinking, such as 10m
-    #[arg(long = "wall-time", alias = "for", value_name = "TIME", value_parser = time, conflicts_with = "controller")]
+    #[arg(long = "wall-time", value_name = "TIME", value_parser = time, conflicts_with = "controller")]
     limit_time: Option<Duration>,
     /// Number of attempts to run in parallel [default: number of cores; at least 32 for a controller]
     #[arg(long, value_name = "N", value_parser = jobs)]
@@ -92,8 +91,9 @@ pub(super) struct ExploreArgs {
     /// Raise a resource limit of scripts, such as operations=1000000000; may be repeated
     #[arg(long, value_name = "NAME=NUMBER")]
     limit: Vec<String>,
-    #[command(flatten)]
-    json: JsonFlag,
+    /// Print the report as JSON
+    #[arg(long)]
+    json: bool,
     /// Output folder [default: out/<name of the script>-explored]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -199,7 +199,7 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
     }
     bar.finish_and_clear();
     let files = write(&mut findings, found.crashed.as_deref(), script, place)?;
-    if args.json.is_set() {
+    if args.json {
         print_json(&report::json(&script.name, &found, &findings));
     } else {
         print(&report::text(&found, &findings, &flags(args)));

@@ -1,4 +1,4 @@
-//! What `chart`, `diff` and `compare` share: a figure's description is read from a file, and its pictures are written.
+//! What the commands that draw share: a figure's description is read from a file, and its pictures are written.
 
 use std::path::{Path, PathBuf};
 

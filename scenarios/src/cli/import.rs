@@ -43,7 +43,7 @@ pub(super) struct ImportArgs {
     #[arg(long, short)]
     verbose: bool,
     /// Write a script that starts from this cluster to this file; with --metrics, write the profile
-    #[arg(long, short, alias = "script", value_name = "FILE")]
+    #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Print the contents as JSON
     #[arg(long)]

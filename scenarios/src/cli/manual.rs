@@ -95,7 +95,7 @@ mod tests {
     #[test]
     fn the_page_has_every_command_with_its_examples_as_they_are_typed() {
         let page = String::from_utf8(page().unwrap()).unwrap();
-        for command in crate::cli::overview::commands(&Cli::command()) {
+        for command in Cli::command().get_subcommands() {
             let title = format!("\n.SH \"WAVETANK {}\"\n", command.get_name().to_uppercase());
             assert_eq!(page.matches(&title).count(), 1, "{title}");
         }

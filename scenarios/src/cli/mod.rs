@@ -19,7 +19,6 @@ mod controllers;
 mod ctl;
 mod diff;
 mod error;
-mod explain;
 mod explore;
 mod export;
 mod fetch;
@@ -27,7 +26,6 @@ mod figure;
 mod folder;
 mod help;
 mod import;
-mod json_flag;
 mod letter_case;
 mod manual;
 mod merge;
@@ -40,7 +38,6 @@ mod page_sources;
 mod record_programs;
 mod reference;
 mod run;
-mod seeds;
 mod serve;
 mod shell;
 mod shell_words;
@@ -114,9 +111,6 @@ enum Command {
     Run(run::RunArgs),
     /// Open a terminal on a simulated cluster, or do the exercises of a lesson
     Shell(shell::ShellArgs),
-    /// Older spelling of `wavetank why POD --scheduling`
-    #[command(hide = true)]
-    Explain(explain::ExplainArgs),
     /// Show what an object waits for, why it reached a state, or why a pod is on its node
     Why(why::WhyArgs),
     /// Show where two finished runs diverge, and why
@@ -137,9 +131,6 @@ enum Command {
     Check(check::CheckArgs),
     /// Draw a chart or a diagram of a finished run, for a slide or a web page
     Chart(chart::ChartArgs),
-    /// Older spelling of `wavetank sweep SCRIPT --compare`
-    #[command(hide = true)]
-    Compare(compare::CompareArgs),
     /// Run a script with many seeds, settings or schedulers, and compare the results
     Sweep(Box<sweep::SweepArgs>),
     /// Combine the parts of a sweep that ran on several machines into one report
@@ -257,7 +248,6 @@ fn run_command(command: Command) -> CommandResult {
     match command {
         Command::Run(args) => args.watch.run(Display::Pictures, || run::run(&args)),
         Command::Shell(args) => shell::shell(&args),
-        Command::Explain(args) => explain::explain(&args),
         Command::Why(args) => why::why(&args),
         Command::Diff(args) => diff::diff(&args),
         Command::Export(args) => export::export(&args),
@@ -268,7 +258,6 @@ fn run_command(command: Command) -> CommandResult {
         Command::WhatIf(args) => what_if::what_if(&args),
         Command::Check(args) => check::check(&args),
         Command::Chart(args) => args.watch.run(Display::WebPage, || chart::chart(&args)),
-        Command::Compare(args) => compare::compare(&args),
         Command::Sweep(args) => sweep::sweep(*args),
         Command::Merge(args) => merge::merge(&args),
         Command::New(args) => new::new(&args),

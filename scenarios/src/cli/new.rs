@@ -39,7 +39,7 @@ pub(super) struct NewArgs {
     #[arg(value_name = "NAME", required_unless_present_any = ["list", "project", "tests_for"])]
     name: Option<PathBuf>,
     /// Copy a script, lesson or saved cluster that comes with wavetank; --list shows their names
-    #[arg(long = "template", alias = "from", value_name = "NAME", value_parser = Bundled, hide_possible_values = true)]
+    #[arg(long = "template", value_name = "NAME", value_parser = Bundled, hide_possible_values = true)]
     from: Option<&'static Script>,
     /// List the lessons, scripts and saved clusters that come with wavetank
     #[arg(long, exclusive = true)]
@@ -283,7 +283,7 @@ mod tests {
         for script in ALL {
             let text = text(Some(script), "my-lab.rhai");
             assert!(!text.contains("cargo run") && !text.contains(&format!("scripts/{}", script.name)), "{text}");
-            let commands = ["run", "compare", "explore", "sweep"];
+            let commands = ["run", "explore", "sweep"];
             assert!(commands.iter().any(|verb| text.contains(&format!("wavetank {verb} my-lab.rhai"))), "{text}");
         }
     }

@@ -23,7 +23,7 @@ const MORE: &str = "\
 `wavetank help --all` lists all commands, more examples and the exit codes.";
 
 /// The options that `-h` shows. A command that is not listed has only a few, and shows them all.
-const MAIN_OPTIONS: [(&str, &str); 16] = [
+const MAIN_OPTIONS: [(&str, &str); 14] = [
     ("check", "only fail-on accept out details json base values"),
     ("what-if", "seeds save-patch output details fail-on json filename"),
     ("fetch", "base update allow-host values"),
@@ -38,20 +38,13 @@ const MAIN_OPTIONS: [(&str, &str); 16] = [
     ("sweep", "set scheduler seeds compare jobs out json"),
     ("explore", "runs wall-time set json out controller setup"),
     ("swarm", "seeds seed virtual-time only shrink out"),
-    ("explain", "namespace attempt run output json"),
-    ("compare", "scheduler vary seeds json out"),
 ];
 
-/// The commands of the program, without the older spellings.
-pub(super) fn commands(program: &Command) -> impl Iterator<Item = &Command> {
-    program.get_subcommands().filter(|command| !command.is_hide_set())
-}
-
-/// The same, by heading.
+/// The commands of the program, by heading.
 pub(super) fn groups(program: &Command) -> Vec<(&'static str, Vec<&Command>)> {
     let named = |names: &[&str]| names.iter().filter_map(|name| program.find_subcommand(name)).collect();
     let is_other = |command: &&Command| GROUPS.iter().all(|(_, names)| !names.contains(&command.get_name()));
-    let others = (OTHER, commands(program).filter(is_other).collect());
+    let others = (OTHER, program.get_subcommands().filter(is_other).collect());
     GROUPS.into_iter().map(|(heading, names)| (heading, named(names))).chain([others]).collect()
 }
 
@@ -62,8 +55,7 @@ pub(super) fn about(command: &Command) -> String {
 
 /// The name of a command and its positional arguments: `crash <NAME>...`. The command must have been built.
 pub(super) fn with_arguments(command: &Command) -> String {
-    let arguments = command.get_positionals().filter(|argument| !argument.is_hide_set());
-    arguments.fold(command.get_name().to_owned(), |line, argument| format!("{line} {argument}"))
+    command.get_positionals().fold(command.get_name().to_owned(), |line, argument| format!("{line} {argument}"))
 }
 
 /// The lines of the examples in a command's help, each with its indentation and its description.
@@ -148,7 +140,7 @@ mod tests {
     fn every_command_has_one_line_under_one_heading() {
         let program = Cli::command();
         let help = with_all_commands(program.clone()).render_help().to_string();
-        for command in commands(&program) {
+        for command in program.get_subcommands() {
             let lines: Vec<&str> = help.lines().filter(|line| line.starts_with(&format!("  {command} "))).collect();
             assert!(matches!(lines[..], [line] if line.chars().count() <= 100), "{command}: {lines:?}");
         }

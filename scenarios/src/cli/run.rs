@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use artifacts::charts::Drawings;
 use artifacts::recipe::Recipe;
-use artifacts::{self, Charts, Format, Place, Written, writer};
+use artifacts::{self, Format, Place, Written, writer};
 use clap::{Args, Parser};
 use diagnostics::{Hint, PathText};
 use figures::chart_request;
@@ -78,9 +78,6 @@ pub(super) struct RunArgs {
     /// For a lesson: write the result of each command to this file, as a JSON list
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Older spelling of --output
-    #[arg(long, value_name = "FILE", hide = true, conflicts_with = "output")]
-    report: Option<PathBuf>,
     /// Another folder with saved downloads, stored as HOST/PATH. The folder `_urls` next to the script is always used.
     /// May be repeated
     #[arg(long, value_name = "DIR")]
@@ -99,7 +96,7 @@ pub(super) struct RunArgs {
     pub(super) watch: Watch,
 }
 
-/// Arguments that `run`, `compare` and `test` share.
+/// Arguments that `run`, `sweep` and `test` share.
 #[derive(Debug, Args)]
 pub(super) struct CommonArgs {
     /// Seed for all random choices, instead of the script's. The same seed gives the same run
@@ -179,7 +176,6 @@ fn prepare(args: &RunArgs) -> Result<Prepared, CommandError> {
     super::book::course::warn_of_unmatched_rules([&script.folder.join(&script.name)]);
     let for_pages = [
         (args.update, "--update", None),
-        (args.report.is_some(), "--report", None),
         (args.output.is_some(), "--output", Some("--out DIR names the folder for the files of a run")),
     ];
     if let Some((_, option, hint)) = for_pages.into_iter().find(|(given, ..)| *given && !script.is_page()) {
@@ -197,7 +193,7 @@ fn prepare(args: &RunArgs) -> Result<Prepared, CommandError> {
     let place = Place::of_script(&script, args.out.as_deref(), "");
     place.check()?;
     let mut options = args.common.options(script.is_page())?;
-    if let Some(report) = args.output.as_ref().or(args.report.as_ref()) {
+    if let Some(report) = &args.output {
         writer::check(report)?;
     }
     options.offline.clone_from(&args.offline);
@@ -313,8 +309,7 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
         .unwrap_or_else(|problem| Written { problems: vec![problem], ..Written::default() });
     let in_folder = written.files.len();
     if let Some(page) = &run.page {
-        let report = args.output.as_deref().or(args.report.as_deref());
-        let report = report.filter(|earlier| signal.is_none() || !earlier.is_file());
+        let report = args.output.as_deref().filter(|earlier| signal.is_none() || !earlier.is_file());
         let update = args.update && signal.is_none() && run.crash().is_none();
         page::write(page, &args.script, report, update, &mut written);
     }

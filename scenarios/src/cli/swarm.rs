@@ -13,10 +13,9 @@ use swarm::report::{describe_failure, write_command};
 use swarm::run::{self, run_seed};
 use swarm::shrink::shrink_seed;
 use swarm::{Choice, GivenProfile, Options, Outcome, Runner, Summary};
-use sweep::seeds::{SeedList, SeedsError};
+use sweep::seeds::SeedList;
 
 use super::error::{CommandError, CommandResult};
-use super::json_flag::JsonFlag;
 use super::run::read_profile;
 use super::shell_words::word;
 use super::terminal::{self, progress};
@@ -56,7 +55,7 @@ Examples:
   wavetank swarm --seeds 1..50 --virtual-time 10m --only deployment,drain,budget,power")]
 pub(super) struct SwarmArgs {
     /// Seeds to run, such as 1..200 or 1,3-5,7
-    #[arg(long, value_name = "SEEDS", value_parser = seeds, default_value = "1..20")]
+    #[arg(long, value_name = "SEEDS", value_parser = SeedList::from_option, default_value = "1..20")]
     seeds: SeedList,
     /// Run a single seed
     #[arg(long, value_name = "N", conflicts_with = "seeds")]
@@ -65,7 +64,7 @@ pub(super) struct SwarmArgs {
     #[arg(long, value_name = "N", value_parser = jobs)]
     jobs: Option<usize>,
     /// How long operations and faults continue, in virtual (simulated) time
-    #[arg(long = "virtual-time", alias = "for", value_name = "TIME", default_value = "3m", value_parser = length)]
+    #[arg(long = "virtual-time", value_name = "TIME", default_value = "3m", value_parser = length)]
     length: Nanos,
     /// Use only these workloads, operations and faults, such as deployment,drain,power [default: a random choice]
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
@@ -80,10 +79,11 @@ pub(super) struct SwarmArgs {
     #[arg(long)]
     shrink: bool,
     /// Run each seed with and without the simulator's speed optimisations, and fail if the results differ
-    #[arg(long, alias = "compare-renewals", alias = "compare-shortcuts")]
+    #[arg(long)]
     compare_fast_paths: bool,
-    #[command(flatten)]
-    json: JsonFlag,
+    /// Print the report as JSON
+    #[arg(long)]
+    json: bool,
     /// Print a line for each seed
     #[arg(long, short)]
     verbose: bool,
@@ -103,14 +103,6 @@ const ORDINARY: [&str; 2] = ["ordinary-account.json", "ordinary-trace.jsonl"];
 const OUTCOMES_ONLY: [&str; 2] = ["outcomes-only-account.json", "outcomes-only-trace.jsonl"];
 /// Seeds per thread between two reports.
 const BATCH: usize = 8;
-
-fn seeds(text: &str) -> Result<SeedList, SeedsError> {
-    let list: SeedList = text.parse()?;
-    match list.bare_number() {
-        Some(number) => Err(SeedsError::Ambiguous(number)),
-        None => Ok(list.distinct()),
-    }
-}
 
 fn length(text: &str) -> Result<Nanos, String> {
     match duration::parse(text)? {
@@ -166,7 +158,7 @@ fn several(args: &SwarmArgs, runner: &Runner) -> u8 {
         bar.set_message(format!("{} failed", summary.failures.len()));
     }
     bar.finish_and_clear();
-    if args.json.is_set() {
+    if args.json {
         print_json(&summary.describe_as_json(runner));
     } else {
         print(&summary.text());
@@ -176,7 +168,7 @@ fn several(args: &SwarmArgs, runner: &Runner) -> u8 {
 
 /// Reports a seed and writes its files if requested; returns the exit code for the files.
 fn report(outcome: &Outcome, args: &SwarmArgs, runner: &Runner, summary: &mut Summary) -> u8 {
-    let text = !args.json.is_set();
+    let text = !args.json;
     if let Some(failed) = &outcome.failure {
         if text {
             print(&describe_failure(outcome.seed, failed, runner));
@@ -237,10 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_range_has_a_seed() {
-        let count = |text| seeds(text).map(|list| list.count());
-        assert_eq!((count("3..7"), count("3..=3"), count("2,1,2")), (Ok(5), Ok(1), Ok(2)));
-        assert!(seeds("7..3").is_err() && seeds("7").is_err() && seeds("a..b").is_err());
+    fn the_default_length_is_that_of_the_library() {
         assert_eq!(length("3m"), Ok(swarm::LENGTH));
     }
 }

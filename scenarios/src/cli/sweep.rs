@@ -34,7 +34,6 @@ use super::compare::{self, CompareArgs};
 use super::error::{CommandError, CommandResult};
 use super::read_scheduler_file;
 use super::run::{CommonArgs, clock};
-use super::seeds::note_single;
 use super::strict::Strict;
 use super::terminal::{self, coloured, progress};
 use super::threads::{jobs, pool};
@@ -95,9 +94,8 @@ pub(super) struct SweepArgs {
     /// KubeSchedulerConfiguration file to try instead of the script's; repeat --scheduler for each file
     #[arg(long, value_name = "FILE")]
     scheduler: Vec<PathBuf>,
-    /// Seeds for each combination, such as 1..200 or 1,3-5,7; a single number means only that seed [default: 1..100;
-    /// with --compare, the script's seed]
-    #[arg(long, value_name = "SEEDS", value_parser = Seeds::parse, conflicts_with = "seed")]
+    /// Seeds for each combination, such as 1..200 or 1,3-5,7 [default: 1..100; with --compare, the script's seed]
+    #[arg(long, value_name = "SEEDS", value_parser = Seeds::from_option, conflicts_with = "seed")]
     seeds: Option<Seeds>,
     /// Instead of statistics, show a few configurations side by side in one table, and draw their runs on one time axis
     #[arg(long, conflicts_with_all = OF_STATISTICS)]
@@ -252,9 +250,6 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
             "{runs} runs are more than the limit of {MAX_RUNS}; use fewer seeds or values"
         )));
     }
-    if let (Some(_), [seed]) = (&args.seeds, seeds.as_slice()) {
-        note_single(*seed);
-    }
     let header = Header {
         sweep: FORMAT,
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -317,12 +312,11 @@ fn to_compare(args: SweepArgs) -> Result<CompareArgs, CommandError> {
             .with_hint("leave out --compare to vary several settings, or the profile"));
     }
 
-    let seeds = args.seeds.map(|seeds| compare::seeds(&seeds.to_string())).transpose().map_err(CommandError::user)?;
     Ok(CompareArgs {
         script: args.script,
         scheduler: args.scheduler,
         vary,
-        seeds,
+        seeds: args.seeds,
         set: fixed.into_iter().map(|setting| (setting.name, setting.values.concat())).collect(),
         profile,
         figure: args.figure,

@@ -12,8 +12,9 @@ use simulation::hints::closest;
 use what_if::question::VERBS;
 
 use super::error::CommandError;
-use super::mix_ups::{hints_for_manifests, hints_for_scripts};
-use super::overview::{commands, examples};
+use super::mix_ups::{error_for_run, hints_for_manifests, hints_for_scripts};
+use super::overview::examples;
+use super::shell_words::word;
 
 /// Commands of other tools, with what to type in wavetank.
 const FOREIGN_COMMANDS: [(&str, &str); 6] = [
@@ -36,10 +37,16 @@ pub(super) fn to_error(answer: &clap::Error, program: &Command, words: &[OsStrin
     let (message, mut hints) = match answer.kind() {
         ErrorKind::InvalidSubcommand => {
             let typed = answer.get(ContextKind::InvalidSubcommand)?.to_string();
-            (format!("unrecognized subcommand '{typed}'"), hints_for_command(&typed, program))
+            let hints = command.map_or_else(|| hints_for_command(&typed, program), |it| hints_below(&typed, it));
+            (format!("unrecognized subcommand '{typed}'"), hints)
         }
         ErrorKind::UnknownArgument => {
             let typed = answer.get(ContextKind::InvalidArg)?.to_string();
+            if command.is_some_and(takes_only_run)
+                && let Some(error) = error_for_run(typed.as_ref(), hints_for_manifests(typed.as_ref()))
+            {
+                return Some(error);
+            }
             let hint = command.map_or_else(|| Some(hint_before_command(&typed)), |it| hint_for_argument(&typed, it));
             (format!("unexpected argument '{typed}' found"), Vec::from_iter(hint))
         }
@@ -64,13 +71,24 @@ fn hints_for_command(typed: &str, program: &Command) -> Vec<Hint> {
         hints.push(Hint::new(format!("`wavetank what-if cluster.yaml {typed} …` simulates this on a saved cluster")));
     }
     if hints.is_empty() {
-        let similar = find_similar(typed, commands(program).map(Command::get_name).collect());
+        let similar = find_similar(typed, program.get_subcommands().map(Command::get_name).collect());
         hints.extend(similar.map(|name| Hint::new(format!("did you mean `wavetank {name}`?"))));
     }
 
     let of_scripts = hints_for_scripts(Path::new(typed));
     hints.extend(if of_scripts.is_empty() { hints_for_manifests(Path::new(typed)) } else { of_scripts });
     hints
+}
+
+/// For an unknown subcommand of a command, as in `wavetank ctl crsh`.
+fn hints_below(typed: &str, command: &Command) -> Vec<Hint> {
+    let similar = find_similar(typed, command.get_subcommands().map(Command::get_name).collect());
+    Vec::from_iter(similar.map(|name| Hint::new(format!("did you mean `wavetank {command} {name}`?"))))
+}
+
+/// Whether the command reads a finished run and has no positional argument, so a stray word is probably that run.
+fn takes_only_run(command: &Command) -> bool {
+    command.get_positionals().next().is_none() && command.get_arguments().any(|it| it.get_long() == Some("run"))
 }
 
 fn hint_for_foreign_command(typed: &str) -> Option<Hint> {
@@ -100,6 +118,8 @@ fn hint_for_argument(typed: &str, command: &Command) -> Option<Hint> {
         format!("did you mean `--{option}`?")
     } else if typed.starts_with("--") {
         return None;
+    } else if takes_only_run(command) && !typed.starts_with('-') {
+        format!("to name a run, write `--run {}`", word(typed))
     } else {
         return hint_with_example(command, &[]);
     };

@@ -53,10 +53,10 @@ const OF_QUESTIONS: &str = "Options of questions";
 pub(super) struct WhatIfArgs {
     /// Another way to name the cluster, instead of before the question; may be repeated [default: the paths in
     /// wavetank.toml]
-    #[arg(long = "cluster", alias = "from", value_name = "FILE")]
+    #[arg(long = "cluster", value_name = "FILE")]
     from: Vec<PathBuf>,
-    /// Seeds to run, such as 1..20 or 1,3-5,7; a single number N means 1..N. The answer gives the range of results over
-    /// all seeds [default: 1..20, or 1..3 for `shrink`]
+    /// Seeds to run, such as 1..20 or 1,3-5,7. The answer gives the range of results over all seeds [default: 1..20, or
+    /// 1..3 for `shrink`]
     #[arg(long, value_name = "SEEDS", value_parser = asking::seeds)]
     seeds: Option<SeedList>,
     /// Run a single seed
@@ -135,11 +135,7 @@ impl WhatIfArgs {
         let is_question = |word: &String| word.split_whitespace().next().is_some_and(|verb| VERBS.contains(&verb));
         let is_path = |word: &&String| *word == "-" || UserFiles::real().has(Path::new(word));
         let paths = self.question.iter().take_while(is_path).count();
-        let mut verbs = (0..self.question.len()).filter(|place| is_question(&self.question[*place]));
-        // If a file is named `shrink` and another verb follows, take `shrink` as the file. Such command lines worked
-        // before `shrink` became a question.
-        let is_file = |place: &usize| *place < paths && self.question[*place].split_whitespace().next() == Some(SHRINK);
-        let start = verbs.clone().find(|place| !is_file(place)).or_else(|| verbs.next_back());
+        let start = self.question.iter().position(is_question);
         // After a misspelt verb, a later word may happen to be a verb. Trust that later verb only if the first unknown
         // word looks like a missing file, for example because it has a dot or a slash.
         let is_missing_file =

@@ -13,7 +13,7 @@ use super::mix_ups::{error_for_run, hints_for_manifests};
 use super::write_stderr;
 
 /// The run of a command that reads one.
-#[derive(Clone, Debug, Args)]
+#[derive(Debug, Args)]
 pub(super) struct WhichRun {
     /// The run to read: its folder, or its name in out/ [default: the latest run in out/]
     #[arg(long, value_name = "RUN")]
@@ -21,9 +21,8 @@ pub(super) struct WhichRun {
 }
 
 impl WhichRun {
-    /// Opens the run. `older` is the run in the command's older spelling.
-    pub(super) fn open(&self, older: Option<&Path>) -> Result<Stored, CommandError> {
-        if let Some(named) = self.run.as_deref().or(older) {
+    pub(super) fn open(&self) -> Result<Stored, CommandError> {
+        if let Some(named) = &self.run {
             return open_named(named, hints_for_manifests);
         }
         let runs = runs();

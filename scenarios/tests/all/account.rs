@@ -80,7 +80,7 @@ fn a_node_without_power_serves_nothing_before_the_cluster_notices() -> Result<()
 #[test]
 fn neither_does_a_node_that_has_shut_down() -> Result<(), Error> {
     let mut cluster = shop()?;
-    cluster.session().shut_down("worker-1").unwrap();
+    cluster.session().shut_down("node/worker-1").unwrap();
     cluster.run_for(Duration::from_secs(5));
 
     assert_eq!(cluster.account().workload("deployment/web").unwrap().pods.last().unwrap().available, 1);
@@ -152,7 +152,7 @@ fn scripts_diff_and_compare_state_an_outage_at_every_level_of_tracing() {
         diff.says("Time without pods of deployment/web: none in a");
 
         folder
-            .run(&format!("compare t.rhai --vary recreate=false,true --set trace={level} --out c"))
+            .run(&format!("sweep t.rhai --compare --vary recreate=false,true --set trace={level} --out c"))
             .says("requests lost");
         let compared: Value = serde_json::from_str(&folder.read("c/comparison.json")).unwrap();
         assert_eq!(compared["variants"][1]["runs"][0][1]["requests_lost"].to_string(), lost);

@@ -56,7 +56,7 @@ fn many_runs_have_it_once() {
     assert_eq!(sweep.stdout.matches(LINE).count(), 1, "{}", sweep.stdout);
     sweep.says(&format!("assumed in 3 of 3 runs: {LINE}"));
     assert_eq!(folder.run("merge s --json").ends(0).json()["assumptions"][0]["runs"], 3);
-    let compared = folder.run("compare typo/script.rhai --vary n=1,2 --strict").ends(5);
+    let compared = folder.run("sweep typo/script.rhai --compare --vary n=1,2 --strict").ends(5);
     assert_eq!(compared.stdout.matches(LINE).count(), 1, "{}", compared.stdout);
 }
 

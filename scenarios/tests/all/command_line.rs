@@ -52,7 +52,7 @@ fn a_run_prints_its_transcript_and_writes_whole_files() {
 }
 
 #[test]
-fn explain_tells_why_from_the_folder_of_a_run() {
+fn why_explains_scheduling_from_the_folder_of_a_run() {
     let folder = Folder::new("explain");
     folder.write(
         "pod.yaml",
@@ -61,31 +61,34 @@ fn explain_tells_why_from_the_folder_of_a_run() {
     );
     folder.write("a.rhai", "let c = cluster(#{ nodes: 2 });\nc.kubectl(\"run web --image=nginx:1.25\");\n\
         c.kubectl(\"apply -f pod.yaml\");\nc.run_for(\"2s\");\nc.kubectl(\"label node worker-1 a=b\");\nc.run_for(\"5s\");\n");
-    folder.run("explain web").ends(2).prints_error("there is no run in out/");
+    folder.run("why web --scheduling").ends(2).prints_error("there is no run in out/");
     folder.run("run a.rhai -q").ends(0);
     folder
-        .run("explain pod/web")
+        .run("why pod/web --scheduling")
         .ends(0)
         .says("<- chosen")
         .says("triggered by  new pod: Pod default/web created at 0.");
-    let big = folder.run("explain big --svg why/big.svg --png why/big.png --attempt 1").ends(0);
+    let big = folder.run("why big --scheduling -o why/big.svg -o why/big.png --attempt 1").ends(0);
     big.says("NodeResourcesFit      2  Insufficient cpu  worker-1, worker-2").says("0/2 nodes are available");
     assert!(folder.read("why/big.svg").contains("Insufficient cpu") && folder.bytes("why/big.png").len() > 1_000);
-    folder.run("explain big --attempt 9").ends(2).prints_error("pod default/big has no attempt 9; its attempts are 1");
-    let json = folder.run("explain web --json").ends(0).stdout;
+    folder
+        .run("why big --scheduling --attempt 9")
+        .ends(2)
+        .prints_error("pod default/big has no attempt 9; its attempts are 1");
+    let json = folder.run("why web --scheduling --json").ends(0).stdout;
     let json: serde_json::Value = serde_json::from_str(&json).unwrap();
     assert_eq!((&json["fitting"], &json["scores"][0]["node"]), (&2.into(), &json["node"]));
-    folder.run("explain wbe").ends(2).prints_error("did you mean pod/web?");
-    folder.run("explain deployment/web").ends(2).prints_error("write pod/NAME");
+    folder.run("why wbe --scheduling").ends(2).prints_error("did you mean pod/web?");
+    folder.run("why deployment/web --scheduling").ends(2).prints_error("write pod/NAME");
     folder
-        .run("explain web -n other")
+        .run("why web --scheduling -n other")
         .ends(2)
         .prints_error("there is no pod other/web in this run")
         .prints_error("default/web");
-    folder.run("explain web --out why").ends(2).prints_error("is not the folder of a run");
-    folder.run("explain web --out none").ends(2).prints_error("there is no folder none");
+    folder.run("why web --scheduling --run why").ends(2).prints_error("is not the folder of a run");
+    folder.run("why web --scheduling --run none").ends(2).prints_error("there is no folder none");
     folder.run("run a.rhai -q --out out/b").ends(0);
-    folder.run("explain web").ends(0).prints_error("reading out/b, the latest of 2 runs");
+    folder.run("why web --scheduling").ends(0).prints_error("reading out/b, the latest of 2 runs");
 }
 
 #[test]
@@ -108,7 +111,7 @@ fn stored_runs_are_explained_compared_and_converted() {
         folder.run(&format!("export --as {format}")).ends(0).says(file);
         assert!(folder.read(file).contains(part), "{format}");
     }
-    folder.run("export out/lab --as markdown -o docs/page.md").ends(0).says("docs/page/timeline.svg");
+    folder.run("export --run out/lab --as markdown -o docs/page.md").ends(0).says("docs/page/timeline.svg");
     assert!(folder.read("docs/page.md").contains("(page/timeline.svg)"));
 }
 
@@ -124,22 +127,26 @@ fn compare_runs_a_script_under_each_configuration() {
     };
     folder.write("least.yaml", &yaml("LeastAllocated"));
     folder.write("wrong.yaml", &yaml("Least"));
-    let both = folder.run("compare lab.rhai --scheduler least.yaml --vary replicas=2,4 --seeds 1..2").ends(0);
+    let both = folder.run("sweep lab.rhai --compare --scheduler least.yaml --vary replicas=2,4 --seeds 1..2").ends(0);
     let both = both.says("least 2  least 4").says("pods bound                      2        4");
     assert!(both.stdout.contains("pending time p95"), "{}", both.stdout);
     assert_eq!(folder.read("out/lab-compared/comparison.csv").lines().count(), 5);
     assert!(folder.read("out/lab-compared/comparison.svg").contains("least 4"));
-    let again =
-        folder.run("compare lab.rhai --scheduler least.yaml --vary replicas=2,4 --seeds 1..2 --out again").ends(0);
+    let again = folder
+        .run("sweep lab.rhai --compare --scheduler least.yaml --vary replicas=2,4 --seeds 1..2 --out again")
+        .ends(0);
     assert_eq!(again.stdout.lines().next(), both.stdout.lines().next());
     assert_eq!(folder.bytes("again/comparison.svg"), folder.bytes("out/lab-compared/comparison.svg"));
-    folder.run("compare lab.rhai").ends(2).prints_error("nothing to compare: give --scheduler FILE");
-    folder.run("compare lab.rhai --scheduler none.yaml").ends(2).prints_error("cannot read none.yaml: no such file");
-    let wrong = folder.run("compare lab.rhai --scheduler wrong.yaml").ends(2);
+    folder.run("sweep lab.rhai --compare").ends(2).prints_error("nothing to compare: give --scheduler FILE");
+    folder
+        .run("sweep lab.rhai --compare --scheduler none.yaml")
+        .ends(2)
+        .prints_error("cannot read none.yaml: no such file");
+    let wrong = folder.run("sweep lab.rhai --compare --scheduler wrong.yaml").ends(2);
     wrong.prints_error(
         "wrong.yaml: profiles[0].pluginConfig[0].args.scoringStrategy.type: Unsupported value: \"Least\"",
     );
-    folder.run("compare lab.rhai --vary replica=1").ends(2).prints_error("replicas");
+    folder.run("sweep lab.rhai --compare --vary replica=1").ends(2).prints_error("replicas");
     folder.run("run lab.rhai -q --scheduler least.yaml").ends(0);
 }
 
@@ -206,7 +213,6 @@ fn a_script_of_the_same_name_gets_a_folder_of_its_own() {
 #[test]
 fn what_cannot_be_written_or_means_nothing_is_an_error() {
     let folder = Folder::with_lab("unwritten");
-    folder.run("compare lab.rhai --vary replicas=").ends(2).prints_error("--vary replicas= names no value");
     folder.run("swarm --seeds 1..1 --out lab.rhai").ends(2).prints_error("lab.rhai is a file, not a folder");
     folder.write("empty.rhai", "");
     folder.run("run empty.rhai").ends(2).prints_error("the script empty.rhai does nothing");
@@ -385,7 +391,7 @@ fn new_copies_a_script_that_comes_with_the_program() {
     let folder = Folder::new("new-from");
     let list = folder.run("new --list").ends(0).says("lab/01-controller-loop").says("what-if/zone-loss");
     assert!(list.stdout.lines().all(|line| line.split_once("  ").is_some_and(|(_, text)| text.ends_with(['.', '?']))));
-    let new = "new my-lab --from lab/01-controller-loop";
+    let new = "new my-lab --template lab/01-controller-loop";
     folder.run(new).ends(0).says("wrote my-lab.rhai").says("wavetank run my-lab.rhai");
     assert_eq!(folder.files(), ["my-lab.rhai"]);
     assert!(folder.read("my-lab.rhai").contains("//     wavetank run my-lab.rhai\n"));
@@ -395,7 +401,7 @@ fn new_copies_a_script_that_comes_with_the_program() {
     folder.write("my-lab.rhai", "// mine\n");
     folder.run(new).ends(2).prints_error("exists already");
     assert_eq!(folder.read("my-lab.rhai"), "// mine\n");
-    folder.run("new other --from 04-scheduler").ends(2).prints_error("did you mean lab/04-scheduler?");
+    folder.run("new other --template 04-scheduler").ends(2).prints_error("did you mean lab/04-scheduler?");
     folder.run("new").ends(2).prints_error("<NAME>");
 }
 
@@ -425,7 +431,7 @@ fn test_keeps_compares_and_shows_what_differs() {
     folder.run("test . --shuffle-ties 3").ends(0);
     let kept = folder.read("lab.snapshot");
     assert!(
-        kept.starts_with("wavetank snapshot 4\nseed 1, profile laptop\n\n$ kubectl create deployment web"),
+        kept.starts_with("wavetank snapshot 5\nseed 1, profile laptop\n\n$ kubectl create deployment web"),
         "{kept}"
     );
 
@@ -454,11 +460,11 @@ fn test_reports_to_ci() {
     let report = folder.run("test . --report junit").ends(0).prints_error("1 passed, 0 failed");
     assert!(report.stdout.starts_with("<?xml ") && report.stdout.ends_with("</testsuites>\n"), "{}", report.stdout);
     folder.write("broken.rhai", "kubectl(\"get pods\";");
-    folder.run("test . --report junit --out report.xml").ends(2).says("1 passed, 1 failed");
+    folder.run("test . --report junit -o report.xml").ends(2).says("1 passed, 1 failed");
     let report = folder.read("report.xml");
     assert!(report.contains("tests=\"2\" skipped=\"0\" failures=\"0\" errors=\"1\""), "{report}");
-    folder.run("test . --report junit --out no/such/report.xml").ends(2).prints_error("its folder does not exist");
-    folder.run("test . --out report.xml").ends(2).prints_error("--report");
+    folder.run("test . --report junit -o no/such/report.xml").ends(2).prints_error("its folder does not exist");
+    folder.run("test . -o report.xml").ends(2).prints_error("--report");
 }
 
 #[test]
@@ -526,7 +532,7 @@ fn a_run_without_a_trace_has_its_marks_and_faults_in_charts() {
         "cluster(#{ trace: \"fingerprint\" });\nmark(\"half-time\");\ncrash(\"kube-scheduler\");\nrun_for(\"5s\");";
     folder.write("lab.rhai", text);
     folder.run("run lab.rhai").ends(0);
-    folder.run("chart lab --kind timeline -o chart.svg").ends(0);
+    folder.run("chart --run lab --kind timeline -o chart.svg").ends(0);
     let chart = folder.read("chart.svg");
     assert!(chart.contains("half-time") && chart.contains("kube-scheduler down"), "{chart}");
 }
@@ -567,7 +573,7 @@ fn explore_writes_scripts_that_break_on_their_own() {
     for file in ["found", "smallest"] {
         folder.run(&format!("run out/rule-explored/{file}.rhai")).ends(1).says("✗ one pod (broken when pod/");
     }
-    let report = folder.run("explore rule.rhai --runs 1 --no-shrink --report json").ends(1);
+    let report = folder.run("explore rule.rhai --runs 1 --no-shrink --json").ends(1);
     let report: serde_json::Value = serde_json::from_str(&report.stdout).unwrap();
     assert_eq!((&report["broken"][0]["expected"], &report["attempts"]), (&"one pod".into(), &1.into()));
 }
@@ -581,6 +587,6 @@ fn explore_says_what_it_cannot_explore() {
     folder.run("explore page.md").ends(2).prints_error("cannot explore the lesson page.md");
     folder.run("explore calm.rhai").ends(2).prints_error("has no expectation that could break");
     folder.run("explore lab.rhai --set other=1").ends(2).prints_error("the script has no such setting");
-    folder.run("explore lab.rhai --for 0s").ends(2).prints_error("write it like \"5m\"");
+    folder.run("explore lab.rhai --wall-time 0s").ends(2).prints_error("write it like \"5m\"");
     folder.run("explore gone.rhai").ends(2).prints_error("there is no such file");
 }

@@ -211,7 +211,7 @@ fn diff_compare_and_forks_draw_the_same_slide() {
     folder.run("diff other lab --figure f.toml -o both.svg").ends(0);
     assert_eq!(["outage: ", "pods of"].map(|text| count(&folder, "both.svg", text)), [1, 2]);
 
-    folder.run("compare lab.rhai --vary strategy=recreate,rolling --figure f.toml").ends(0);
+    folder.run("sweep lab.rhai --compare --vary strategy=recreate,rolling --figure f.toml").ends(0);
     folder.run("run forks.rhai --format svg").ends(0);
     for file in ["out/lab-compared/runs.svg", "out/forks/files/timeline.svg"] {
         assert_eq!(texts(&folder, file), texts(&folder, "both.svg"), "{file}");

@@ -15,7 +15,6 @@ const VALUE: &str = "tulip-harbour-9";
 const LINES: &[&str] = &[
     "run lab.md --out new --format transcript,trace,html -o named.json",
     "shell lab.md",
-    "explain pod/web -o named.svg",
     "why pod/web -o named.txt",
     "why pod/web --scheduling -o named.svg",
     "diff out/lab out/lab -o named.svg",
@@ -30,7 +29,6 @@ const LINES: &[&str] = &[
     "check dump.json --only drain --no-remedies",
     "chart",
     "chart --kind architecture --frames -o step.svg",
-    "compare saved.rhai --vary n=1,2 --seed 1",
     "sweep saved.rhai --compare --vary n=1,2 --seed 1",
     "sweep saved.rhai --seeds 1..2 --on kubernetes --image a --volume b --dry-run",
     "sweep saved.rhai --seeds 1..2 --on slurm --dry-run",

@@ -261,7 +261,7 @@ fn an_autoscaled_workload_is_tried_at_its_minimum() {
     replay(&folder, "drain worker-1 worker-2").says(answer.stdout.lines().next().unwrap());
 
     // `check` scales down once for all its failures.
-    let options = "saved.json --seeds 2 --no-remedies --json";
+    let options = "saved.json --seeds 1..2 --no-remedies --json";
     let worst = &folder.run(&format!("check {options} --only drain")).json()["failures"][0];
     let alone = folder.run(&format!("what-if --cluster {options} {}", worst["question"].as_str().unwrap())).json();
     assert_eq!(worst["verdict"]["findings"][0]["at_minimum"], 3);

@@ -69,7 +69,7 @@ fn lost_in(account: &Account, period: &Range<u64>) -> Count {
     account.traffic.iter().map(|traffic| traffic.lost_in(period.clone()).unwrap()).sum()
 }
 
-/// The clients' own counters, a script's windows, `compare`, `diff` and a sweep.
+/// The clients' own counters, a script's windows, a comparison, `diff` and a sweep.
 fn check_totals(session: &Session, account: &Account) {
     let flows = session.flows();
     let lost = flows.iter().filter(|flow| flow.tally.sent > 0).map(|flow| flow.tally.lost()).reduce(|a, b| a + b);

@@ -81,7 +81,7 @@ fn no_option_overwrites_an_input_under_any_name() {
     let before = contents();
     for line in [
         "run a.md -o ./a.md",
-        "run a.md --report new/../a.md",
+        "run a.md -o new/../a.md",
         "run a.md -o soft.json",
         "run a.md -o hard.json",
         "run a.md --format transcript,trace -o web.yaml",
@@ -91,7 +91,7 @@ fn no_option_overwrites_an_input_under_any_name() {
         "why pod/web -o out/a/transcript.txt",
         "diff out/a out/a -o web.yaml",
         "chart -o out/a/trace.svg",
-        "explain pod/web -o out/a/trace.svg",
+        "why pod/web --scheduling -o out/a/trace.svg",
         "import web.yaml -o web.yaml",
         "what-if --cluster web.yaml drain worker-1 -o web.yaml",
         "serve a.md --record a.md -- true",

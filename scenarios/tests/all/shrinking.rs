@@ -275,7 +275,7 @@ fn options_of_other_questions_are_refused() {
 fn a_file_may_be_named_like_the_question() {
     let folder = Folder::outside_of_repositories();
     write(&folder, "shrink/all.json", &make_shop(4));
-    let drain = folder.run("what-if shrink drain n1 --seed 1 --no-remedies --json").ends(0).json();
+    let drain = folder.run("what-if --cluster shrink drain n1 --seed 1 --no-remedies --json").ends(0).json();
     assert_eq!(drain["question"], "drain n1");
-    assert_eq!(folder.run("what-if shrink shrink --seed 1 --json").ends(0).json()["result"], "keep");
+    assert_eq!(folder.run("what-if ./shrink shrink --seed 1 --json").ends(0).json()["result"], "keep");
 }

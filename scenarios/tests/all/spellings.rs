@@ -1,4 +1,4 @@
-//! Tests that all commands spell the same thing alike, and that older spellings give the same result.
+//! Tests that all commands spell the same thing alike.
 
 use std::fs::File;
 use std::time::{Duration, UNIX_EPOCH};
@@ -18,16 +18,8 @@ run_for("10s");
 
 /// Both commands succeed and print the same.
 #[track_caller]
-fn same(folder: &Folder, new: &str, older: &str) {
-    assert_eq!(folder.run(new).ends(0).stdout, folder.run(older).ends(0).stdout, "{new}");
-}
-
-/// Both commands succeed and write the same, into `new.ENDING` and `old.ENDING`, which are added to them.
-#[track_caller]
-fn same_file(folder: &Folder, ending: &str, new: &str, older: &str) {
-    folder.run(&format!("{new} new.{ending}")).ends(0);
-    folder.run(&format!("{older} old.{ending}")).ends(0);
-    assert!(folder.bytes(&format!("new.{ending}")) == folder.bytes(&format!("old.{ending}")), "{new}");
+fn same(folder: &Folder, one: &str, other: &str) {
+    assert_eq!(folder.run(one).ends(0).stdout, folder.run(other).ends(0).stdout, "{one}");
 }
 
 fn with_run(name: &str) -> Folder {
@@ -45,7 +37,7 @@ fn the_reference_in_the_documents_is_current() {
 }
 
 #[test]
-fn only_the_present_spellings_are_shown() {
+fn the_help_the_completions_and_the_manual_have_every_command() {
     let folder = Folder::new("shown");
     let help = folder.run("help --all").ends(0).says("\nCheck a cluster:\n  check ").says("\nOther:\n  bench ");
     for heading in ["Run and test", "Publish", "Understand a run", "Run many variations"] {
@@ -53,19 +45,15 @@ fn only_the_present_spellings_are_shown() {
     }
     folder.run("ctl crash --help").ends(0).says("node/worker-1");
     folder.run("ctl crash").ends(2).prints_error("<NAME>");
-    folder.run("ctl crsh node/worker-1").ends(2).prints_error("did you mean `crash`?");
-    for (command, older) in [("explain --help", "--svg"), ("completions bash", "--svg"), ("manual", "\\-\\-svg")] {
-        assert!(!folder.run(command).ends(0).stdout.contains(older), "{command}");
-    }
-    for (command, older) in [
+    folder.run("ctl crsh node/worker-1").ends(2).prints_error("did you mean `wavetank ctl crash`?");
+    folder.run("ctl heal all").ends(2).prints_error("unexpected argument 'all'");
+    for (command, entry) in [
         ("help --all", "\n  NAME "),
         ("completions bash", "wavetank,NAME)"),
         ("manual", "\\fBNAME"),
         ("reference commands", "### NAME"),
     ] {
-        let text = folder.run(command).ends(0).stdout;
-        let has = |name| text.contains(&older.replace("NAME", name));
-        assert!(has("merge") && !has("explain") && !has("compare"), "{command}");
+        folder.run(command).ends(0).says(&entry.replace("NAME", "merge"));
     }
     folder.run("completions bash").says("--wall-time").says("terminate");
     folder.run("manual").says("terminate");
@@ -75,21 +63,23 @@ fn only_the_present_spellings_are_shown() {
 #[test]
 fn a_run_is_named_alike_in_all_commands() {
     let folder = with_run("named-run");
-    same(&folder, "why shop:deploy/web --run lab", "why deploy/web -n shop --out out/lab");
-    same(&folder, "explain shop:one --run out/lab", "explain pod/one -n shop --out lab");
-    same(&folder, "export --run lab --as csv -o -", "export out/lab --as csv -o -");
-    same_file(&folder, "svg", "chart --run lab --of shop:deploy/web -o", "chart lab --of deploy/web -n shop -o");
-    folder.run("chart lab --run lab").ends(2).prints_error("cannot be used with");
+    same(&folder, "why shop:deploy/web --run lab", "why deploy/web -n shop --run out/lab");
+    same(&folder, "export --run lab --as csv -o -", "export --run out/lab --as csv -o -");
+    folder.run("chart --run lab --of shop:deploy/web -o a.svg").ends(0);
+    folder.run("chart --run out/lab --of deploy/web -n shop -o b.svg").ends(0);
+    assert_eq!(folder.read("a.svg"), folder.read("b.svg"));
+    for command in ["chart out/lab", "export out/lab --as csv"] {
+        folder.run(command).ends(2).prints_error("write `--run out/lab`");
+    }
     folder.run("why pod/one --run none").ends(2).prints_error("there is no folder none");
 }
 
 #[test]
-fn why_answers_what_explain_does() {
+fn why_explains_a_scheduling_attempt() {
     let folder = with_run("why-scheduling");
-    same(&folder, "why shop:pod/one --scheduling", "explain shop:pod/one");
-    same(&folder, "why one -n shop --attempt 1 --json --run lab", "explain one -n shop --attempt 1 --json --run lab");
-    same_file(&folder, "svg", "why shop:one --scheduling --dark -o more.png -o", "explain shop:one --dark -o");
-    assert!(folder.bytes("more.png").starts_with(b"\x89PNG"));
+    same(&folder, "why shop:pod/one --scheduling --json", "why one -n shop --attempt 1 --json --run lab");
+    folder.run("why shop:one --scheduling --dark -o more.png -o more.svg").ends(0).says("written       more.svg");
+    assert!(folder.bytes("more.png").starts_with(b"\x89PNG") && folder.read("more.svg").contains("<svg"));
 
     for (line, error) in [
         ("--scheduling -o a.txt", "must end in .svg or .png"),
@@ -108,16 +98,16 @@ fn why_answers_what_explain_does() {
 }
 
 #[test]
-fn sweep_does_what_compare_does() {
+fn a_comparison_varies_the_scheduler_and_one_setting() {
     let folder = Folder::with_lab("sweep-compare");
-    let flags = "--vary replicas=1,2 --seeds 1..2 --profile production";
-    same(&folder, &format!("sweep lab.rhai --compare {flags}"), &format!("compare lab.rhai {flags}"));
-    same(&folder, "sweep lab.rhai --compare --set replicas=1,2 --json", "compare lab.rhai --vary replicas=1,2 --json");
+    let compare = "sweep lab.rhai --compare --json";
+    same(&folder, &format!("{compare} --set replicas=1,2"), &format!("{compare} --vary replicas=1,2"));
 
     folder.write("a.yaml", "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n");
     folder.write("figure.toml", "title = \"Our title\"\n");
-    let flags = "--scheduler a.yaml --set replicas=3 --seed 2 --figure figure.toml --json --out";
-    same(&folder, &format!("sweep lab.rhai --compare {flags} new"), &format!("compare lab.rhai {flags} old"));
+    folder
+        .run(&format!("{compare} --scheduler a.yaml --set replicas=3 --seed 2 --figure figure.toml --out new"))
+        .ends(0);
     assert!(folder.read("new/runs.svg").contains("Our title"));
 
     for (line, error) in [
@@ -125,6 +115,7 @@ fn sweep_does_what_compare_does() {
         ("--compare --vary replicas=1,2 --set other=1,2", "leave out --compare"),
         ("--compare --vary replicas=1,2 --profile laptop,production", "leave out --compare"),
         ("--compare --vary replicas=1,2 --shard 1/2", "cannot be used with"),
+        ("--compare --vary replicas=1,2 --seeds 1..1001", "more than 1000 seeds"),
         ("--figure figure.toml", "--compare"),
     ] {
         folder.run(&format!("sweep lab.rhai {line}")).ends(2).prints_error(error);
@@ -148,7 +139,7 @@ fn the_latest_run_is_the_one_whose_trace_was_written_last() {
     write("a", 300);
     write("z", 200);
     folder.run("chart --run z").ends(0);
-    for command in ["why shop:pod/one", "explain shop:one", "chart", "export --as csv"] {
+    for command in ["why shop:pod/one", "why shop:one --scheduling", "chart", "export --as csv"] {
         folder.run(command).ends(0).prints_error("note: reading out/a, the latest of 3 runs in out/");
     }
     folder.run("diff").ends(0).prints_error("comparing out/z with out/a");
@@ -164,8 +155,8 @@ fn a_namespace_may_be_part_of_the_object() {
     let folder = with_run("namespaces");
     let plain = folder.run("why pod/one -n shop").ends(0).says("in namespace shop");
     assert_eq!(folder.run_words(&["why", "pod/one -n shop"]).ends(0).stdout, plain.stdout);
-    folder.run_words(&["explain", "pod/one --namespace=shop"]).ends(0).says("pod/shop/one");
-    for command in ["why shop:pod/one", "explain shop:one", "chart --of shop:pod/one"] {
+    folder.run_words(&["why", "pod/one --namespace=shop", "--scheduling"]).ends(0).says("pod/shop/one");
+    for command in ["why shop:pod/one", "why shop:one --scheduling", "chart --of shop:pod/one"] {
         folder.run(&format!("{command} -n default")).ends(2).prints_error("two namespaces, `shop` and `default`");
     }
     folder.run("why :pod/one").ends(2).prints_error("the namespace before the colon is missing");
@@ -174,28 +165,23 @@ fn a_namespace_may_be_part_of_the_object() {
 #[test]
 fn files_are_named_with_output_and_folders_with_out() {
     let folder = with_run("output");
-    same_file(&folder, "svg", "explain shop:one -o", "explain shop:one --svg");
-    same_file(&folder, "png", "explain shop:one --output", "explain shop:one --png");
-    folder.run("explain shop:one --svg any.png").ends(0);
-    assert_eq!(folder.bytes("any.png"), folder.bytes("new.svg"));
-    folder.run("explain shop:one -o x.pdf").ends(2).prints_error("must end in .svg or .png");
-
     folder.write("course/a.md", "```sh\nkubectl get nodes -o name\n```\n");
-    same_file(&folder, "json", "run course/a.md --format trace -o", "run course/a.md --format trace --report");
+    folder.run("run course/a.md --format trace -o a.json").ends(0);
+    assert!(folder.read("a.json").starts_with('{'));
     folder.run("run lab.rhai -o folder").ends(2).prints_error("--out DIR names the folder");
-    folder.run("book course --out new").ends(0);
-    folder.run("book course -o old").ends(0);
-    assert_eq!(folder.read("new/a.html"), folder.read("old/a.html"));
-    for option in ["-o", "--output", "--out"] {
+    folder.run("book course --out site").ends(0);
+    assert!(folder.read("site/a.html").contains("node/"));
+    folder.run("book course -o site").ends(2).prints_error("unexpected argument '-o'");
+    for option in ["-o", "--output"] {
         folder.run(&format!("test course/a.md --report junit {option} r{option}.xml")).ends(0).says("1 passed");
         assert!(folder.read(&format!("r{option}.xml")).starts_with("<?xml "));
     }
+    folder.run("test course/a.md --report junit --out r.xml").ends(2).prints_error("did you mean `--output`?");
 }
 
 #[test]
 fn with_json_nothing_else_is_printed() {
     let folder = with_run("json");
-    same(&folder, "why shop:pod/one --json", "why shop:pod/one --as json");
     let story = folder.run("why shop:pod/one --json -o one.svg").ends(0).json();
     assert!(story["steps"].is_array() && folder.read("one.svg").contains("<svg"));
     assert_eq!(folder.run("why shop:pod/one --json -o one.json").ends(0).stdout, "");
@@ -217,32 +203,39 @@ fn with_json_nothing_else_is_printed() {
 #[test]
 fn searches_name_the_kind_of_their_time() {
     let folder = Folder::with_lab("searches");
-    let explore = "explore lab.rhai --runs 2";
-    same(&folder, &format!("{explore} --wall-time 10m --json"), &format!("{explore} --for 10m --report json"));
-    let swarm = "swarm --only storage-class";
-    let new = folder.run(&format!("{swarm} --seeds 2,1 --virtual-time 5s --json")).ends(0);
-    assert_eq!(new.stdout, folder.run(&format!("{swarm} --seeds 1..2 --for 5s --report json")).ends(0).stdout);
-    assert_eq!(new.json()["seeds"], 2);
-    folder.run("swarm --seeds 7").ends(2).prints_error("write --seeds 1..7 or --seed 7");
-    folder.run("swarm --json --report text").ends(2).prints_error("cannot be used with");
+    assert!(folder.run("explore lab.rhai --runs 2 --wall-time 10m --json").ends(0).json().is_object());
+    assert_eq!(
+        folder.run("swarm --only storage-class --seeds 2,1 --virtual-time 5s --json").ends(0).json()["seeds"],
+        2
+    );
 }
 
 #[test]
-fn the_sample_cluster_answers_questions_in_both_spellings() {
+fn a_number_alone_is_no_list_of_seeds() {
+    let folder = Folder::with_lab("seeds");
+    for command in ["check .", "what-if . upgrade", "test .", "sweep lab.rhai", "sweep lab.rhai --compare", "swarm"] {
+        folder.run(&format!("{command} --seeds 7")).ends(2).prints_error("write --seeds 1..7 or --seed 7");
+    }
+
+    folder.write("wavetank.toml", "[test]\nseeds = \"3\"\n");
+    folder.write("small.rhai", "cluster(#{ nodes: 1 });");
+    folder.run("test small.rhai --update").ends(0);
+    folder.run("test small.rhai").ends(0).says("3 seeds");
+}
+
+#[test]
+fn the_sample_cluster_answers_questions() {
     let folder = Folder::new("sample-cluster");
     folder.run("new shop --template sample-cluster").ends(0).says("wavetank what-if shop.yaml drain worker-2");
-    folder.run("new old.yaml --from sample-cluster").ends(0).says("wrote old.yaml");
-    assert_eq!(folder.read("shop.yaml"), folder.read("old.yaml"));
-    same_file(&folder, "rhai", "import shop.yaml -o", "import shop.yaml --script");
     let contents = folder.run("import shop.yaml --json -o more.rhai").ends(0).json();
     assert!(contents["objects"]["Node"] == 4 && contents["assumed"][0]["kind"] == "ServiceAccount", "{contents}");
 
-    let new = folder.run("what-if --cluster shop.yaml --seeds 1..2 scale shop:deployment/web 5").ends(0);
-    let older = folder.run("what-if --from shop.yaml --seeds 2 scale deployment/web 5 -n shop").ends(0);
-    assert_eq!((&new.stdout, new.stderr.as_str()), (&older.stdout, ""));
-    older.says("(2 seeds)").says("1 object that the files lack").prints_error("--seeds 2 is --seeds 1..2 here");
+    let joined = folder.run("what-if --cluster shop.yaml --seeds 1..2 scale shop:deployment/web 5").ends(0);
+    let apart = folder.run("what-if shop.yaml --seeds 1,2 scale deployment/web 5 -n shop").ends(0);
+    assert_eq!((&joined.stdout, joined.stderr.as_str()), (&apart.stdout, ""));
+    apart.says("(2 seeds)").says("1 object that the files lack");
     folder.run("what-if --cluster shop.yaml --seed 7 scale web 5").ends(0).says("(one seed)");
-    for (seeds, error) in [("0", "has no seed"), ("1001", "more than 1000"), ("1..1001", "more than 1000")] {
+    for (seeds, error) in [("1..0", "has no seed"), ("1..1001", "more than 1000")] {
         folder.run(&format!("what-if --cluster shop.yaml --seeds {seeds} drain worker-2")).ends(2).prints_error(error);
     }
 }
@@ -250,8 +243,8 @@ fn the_sample_cluster_answers_questions_in_both_spellings() {
 #[test]
 fn commands_with_many_runs_take_profiles_and_print_json() {
     let folder = Folder::with_lab("profiles");
-    let compare = "compare lab.rhai --vary replicas=1 --json --seeds 3";
-    let laptop = folder.run(compare).ends(0).prints_error("this runs seed 3 only").json();
+    let compare = "sweep lab.rhai --compare --vary replicas=1 --json --seed 3";
+    let laptop = folder.run(compare).ends(0).json();
     assert_ne!(folder.run(&format!("{compare} --profile slow-disk")).ends(0).json(), laptop);
 
     let sweep = "sweep lab.rhai --seeds 1..2 --json";
@@ -275,7 +268,7 @@ fn commands_with_many_runs_take_profiles_and_print_json() {
     folder.run("book course --out fast").ends(0);
     folder.run("book course --out slow --profile slow-disk").ends(0);
     assert_ne!(folder.read("fast/wavetank-book.json"), folder.read("slow/wavetank-book.json"));
-    for command in ["book course --out x", "compare lab.rhai --vary replicas=1", "sweep lab.rhai"] {
+    for command in ["book course --out x", "sweep lab.rhai --compare --vary replicas=1", "sweep lab.rhai"] {
         folder.run(&format!("{command} --profile lapto")).ends(2).prints_error("there is no profile `lapto`");
     }
 }

@@ -7,13 +7,11 @@ use super::{assert_none, sources};
 const WRITER: &str = "scenarios/run/artifacts/src/writer/";
 
 /// Who may write, and why.
-const WRITERS: [(&str, &str); 19] = [
+const WRITERS: [(&str, &str); 17] = [
     (WRITER, "the writer"),
-    ("reports/src/output.rs", "its atomic replacement of one file"),
-    ("reports/src/lib.rs", "exports that"),
     ("scenarios/analysis/sweep/src/results.rs", "appends to files that it has created, from many machines"),
     ("scenarios/src/cli/serve/credentials.rs", "locks its files while it serves, and removes them"),
-    ("scenarios/run/artifacts/src/snapshot/version_1/mod.rs", "removes the snapshots that `--update` converts"),
+    ("scenarios/run/artifacts/src/snapshot/older/version_1/mod.rs", "removes the snapshots that `--update` converts"),
     ("scenarios/run/host-files/src/real.rs", "temporary"),
     ("scenarios/run/host-files/src/program.rs", "temporary"),
     ("scenarios/run/host-files/src/own_command.rs", "temporary"),
@@ -38,7 +36,7 @@ const READERS: [(&str, &str); 14] = [
     ("scenarios/run/artifacts/src/unlisted.rs", "the same"),
     ("scenarios/src/cli/serve/credentials.rs", "the same"),
     ("scenarios/run/artifacts/src/stored.rs", "streams a trace, which it records"),
-    ("scenarios/src/cli/explain.rs", "streams that trace"),
+    ("scenarios/src/cli/why/scheduling.rs", "streams that trace"),
     ("scenarios/analysis/sweep/src/results.rs", "streams its own files"),
     ("scenarios/serve/real-time/src/programs/scratch.rs", "what a real program has written"),
     ("scenarios/serve/real-time/src/programs/child.rs", "/proc"),
@@ -51,7 +49,7 @@ const READERS: [(&str, &str); 14] = [
 fn files_are_written_by_the_writer() {
     let functions =
         r"\bfs::(\{[^}]*\b)?(\*|write|copy|rename|remove_\w+|create_dir\w*|hard_link|symlink\b|OpenOptions)";
-    let others = r"\bFile::(create|options)|\btempfile::|\b(write_whole|fill_whole|create_instead)\b";
+    let others = r"\bFile::(create|options)|\btempfile::|\bAtomicWriteFile\b";
     assert_only(&WRITERS, &format!("{functions}|{others}"), "artifacts::writer");
 }
 

@@ -36,6 +36,7 @@ impl fmt::Display for SeedsError {
             SeedsError::Unreadable(text) => write!(out, "{text:?} names no seeds; write them like 1..200 or 1,3-5,7"),
             SeedsError::EmptyRange(range) => write!(out, "the range {range} has no seed"),
             SeedsError::TooMany { text, max } => write!(out, "{text} are more than {max} seeds"),
+            SeedsError::Ambiguous(0) => write!(out, "a number alone is ambiguous; write --seed 0 for that seed"),
             SeedsError::Ambiguous(number) => {
                 write!(out, "a number alone is ambiguous; write --seeds 1..{number} or --seed {number}")
             }
@@ -68,9 +69,13 @@ impl From<RangeInclusive<u64>> for SeedList {
 }
 
 impl SeedList {
-    /// The number, if nothing but a number was typed.
-    pub fn bare_number(&self) -> Option<u64> {
-        self.text.parse().ok()
+    /// Reads the value of `--seeds`, as distinct seeds. It refuses a number alone, which could be a seed or a count,
+    /// except for 1, where both are the same.
+    pub fn from_option(text: &str) -> Result<SeedList, SeedsError> {
+        match text.trim().parse::<u64>() {
+            Ok(number) if number != 1 => Err(SeedsError::Ambiguous(number)),
+            _ => text.parse().map(SeedList::distinct),
+        }
     }
 
     /// The seeds in the order of the list.
@@ -84,7 +89,7 @@ impl SeedList {
     }
 
     /// The same seeds in ascending order, each once.
-    pub fn distinct(mut self) -> SeedList {
+    fn distinct(mut self) -> SeedList {
         self.ranges.shared_sort_by_key(|range| *range.start());
         self.ranges.dedup_by(|next, kept| {
             let overlaps = next.start() <= kept.end();
@@ -111,6 +116,11 @@ impl Seeds {
     pub fn parse(text: &str) -> Result<Seeds, String> {
         let list = text.parse::<SeedList>().and_then(|list| list.distinct().at_most(MAX_SEEDS));
         list.map(|list| Seeds(list.iter().collect())).map_err(|error| error.to_string())
+    }
+
+    /// As [`SeedList::from_option`].
+    pub fn from_option(text: &str) -> Result<Seeds, SeedsError> {
+        Ok(Seeds(SeedList::from_option(text)?.at_most(MAX_SEEDS)?.iter().collect()))
     }
 
     pub fn as_slice(&self) -> &[u64] {
@@ -179,8 +189,12 @@ mod tests {
         assert_eq!((list.iter().collect::<Vec<_>>(), list.count()), (vec![7, 2, 3, 4, 3, 4, 5], 7));
         assert_eq!(list.distinct().iter().collect::<Vec<_>>(), [2, 3, 4, 5, 7]);
         assert_eq!(SeedList::from(0..=u64::MAX).count(), u64::MAX);
-        let bare = ["5", "5..5", "5,5"].map(|text| text.parse::<SeedList>().unwrap().bare_number());
-        assert_eq!(bare, [Some(5), None, None]);
+    }
+
+    #[test]
+    fn an_option_refuses_a_number_that_could_be_a_count() {
+        let read = ["5", " 0", "1", "5..5"].map(Seeds::from_option);
+        assert_eq!(read, [Err(SeedsError::Ambiguous(5)), Err(SeedsError::Ambiguous(0)), Ok(1.into()), Ok(5.into())]);
     }
 
     #[test]

@@ -23,7 +23,6 @@ const SHORT_COMMIT: usize = 7;
 pub(in crate::cli) struct Named<'a> {
     /// The cluster; with a base and no other change, the manifests.
     pub paths: &'a [PathBuf],
-    pub cluster: &'a [PathBuf],
     pub change: &'a [PathBuf],
     /// Paths, or one git revision.
     pub base: &'a [PathBuf],
@@ -56,7 +55,7 @@ pub(in crate::cli) struct Environment {
 
 impl ClusterOptions {
     pub(in crate::cli) fn inputs(&self, named: &Named<'_>) -> Result<Inputs, CommandError> {
-        check_standard_input(&[named.paths, named.cluster, named.change, named.base, named.deleted].concat())?;
+        check_standard_input(&[named.paths, named.change, named.base, named.deleted].concat())?;
         if named.base.is_empty() { self.without_base(named) } else { self.with_base(named) }
     }
 
@@ -72,13 +71,12 @@ impl ClusterOptions {
     fn without_base(&self, named: &Named<'_>) -> Result<Inputs, CommandError> {
         let files = UserFiles::real();
         mix_ups::expect_manifests(named.change)?;
-        let paths = [named.paths, named.cluster].concat();
         let has_commands = !named.commands.lines.is_empty();
         // As with kubectl, the manifests may have been named with `-f`.
         let example = format!("check {}", named.change.first().map_or("deploy/".to_owned(), |path| path_word(path)));
-        let origin = match has_commands && paths.is_empty() {
+        let origin = match has_commands && named.paths.is_empty() {
             true => self.origin_in(Path::new("."), &[])?,
-            false => self.origin(&paths, &example)?,
+            false => self.origin(named.paths, &example)?,
         };
         let options = self
             .charts
@@ -110,7 +108,6 @@ impl ClusterOptions {
         let files = UserFiles::real();
         let is_cluster = |path: &PathBuf| !named.change.is_empty() || render::is_saved_cluster(&files, path);
         let (cluster, manifests): (Vec<PathBuf>, Vec<PathBuf>) = named.paths.iter().cloned().partition(is_cluster);
-        let cluster = [&cluster, named.cluster].concat();
         let mut manifests = [&manifests, named.change].concat();
         let has_commands = !named.commands.lines.is_empty();
         if let Some(path) = manifests.iter().find(|path| has_commands && *path != Path::new(".")) {

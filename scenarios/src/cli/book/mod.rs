@@ -17,7 +17,7 @@ use ::book::site::{Chapter, Overview, Site};
 use ::book::{corrections, draft, earlier, pictures, review};
 use artifacts::charts::Drawings;
 use artifacts::lesson::Lesson;
-use artifacts::{Charts, Output, Place, Source, run_page};
+use artifacts::{Output, Place, Source, run_page};
 use clap::Args;
 use diagnostics::PathText;
 use figures::chart_request::DefaultPictures;
@@ -56,7 +56,7 @@ pub(super) struct BookArgs {
     #[arg(value_name = "PATH")]
     paths: Vec<PathBuf>,
     /// Folder for the site. The files of an earlier site are replaced, and other files are kept [default: site]
-    #[arg(long, short_alias = 'o', value_name = "DIR")]
+    #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Title of the site [default: from wavetank.toml, or the name of the folder]
     #[arg(long, value_name = "TEXT")]
@@ -320,7 +320,7 @@ fn chapter(
                 chapter.offers.warnings.extend(charts.take_warnings());
             }
         }
-        chapter.viewer = run_page::themed(&run, name, &drawings.theme)?;
+        chapter.viewer = run_page::html(&run, name, &drawings.theme)?;
         chapter.overviews = whole_run(&run, name, &drawings)?;
     }
     for warning in &chapter.offers.warnings {

@@ -112,7 +112,7 @@ pub(super) fn explore(
 
     let mut findings = group_findings(&baseline, &tried, |fault| write_command(args, fault, &baseline.redactor));
     let written = write_files((&baseline, &tried), &mut findings, workload, place)?;
-    if args.json.is_set() {
+    if args.json {
         print_json(&report::json(&workload.name, &baseline, &tried, &findings));
     } else {
         print(&report::text(&baseline, &tried, &findings, times));

@@ -11,7 +11,7 @@ use artifacts::lesson::{Lesson, LessonError, Part};
 use artifacts::stored::Stored;
 use artifacts::writer::Batch;
 use clap::{Args, ValueEnum};
-use diagnostics::PathText;
+use diagnostics::{Hint, PathText};
 use inputs::files::UserFiles;
 use script::page::is_scenario;
 use wavetank_engine::objects::json;
@@ -25,6 +25,8 @@ use wavetank_reports::export::{asciinema, counts};
 use self::own_figures::PageFigures;
 use super::book::sources::is_source;
 use super::error::{CommandError, CommandResult};
+use super::mix_ups::hint_for_missing;
+use super::shell_words::path_word;
 use super::which_run::WhichRun;
 use super::{FINE, print, write_stderr};
 
@@ -41,7 +43,6 @@ pub(super) struct ExportArgs {
     #[command(flatten)]
     run: WhichRun,
     /// A lesson or script to run first. Without this argument, wavetank exports a finished run
-    // A finished run is taken too: that is the older spelling of --run.
     #[arg(value_name = "SCRIPT", conflicts_with = "run")]
     script: Option<PathBuf>,
     /// The format to write
@@ -98,14 +99,21 @@ fn exported(args: &ExportArgs) -> Result<(Vec<PathBuf>, u8), CommandError> {
             };
             (Stored::find(Some(&trace))?, code)
         }
-        _ if args.profile.is_some() => {
+        Some(other) => return Err(refuse_source(other)),
+        None if args.profile.is_some() => {
             return Err(CommandError::user(
                 "--profile needs a script or lesson to run, and cannot change a finished run",
             ));
         }
-        older => (args.run.open(older)?, FINE),
+        None => (args.run.open()?, FINE),
     };
     Ok((written(args, &run)?, code))
+}
+
+fn refuse_source(path: &Path) -> CommandError {
+    let mut hints = Vec::from_iter(hint_for_missing(path));
+    hints.push(Hint::new(format!("to export a finished run, write `--run {}`", path_word(path))));
+    CommandError::user(format!("{} is not a script or a lesson", path.to_text())).with_hints(hints)
 }
 
 fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, CommandError> {

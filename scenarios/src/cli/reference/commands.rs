@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use clap::{Arg, Command, CommandFactory};
+use textwrap::WordSplitter;
 
 use crate::cli::Cli;
 use crate::cli::overview::{about, groups, with_arguments};
@@ -60,8 +61,7 @@ fn meaning(argument: &Arg) -> String {
     if !argument.get_action().takes_values() {
         return text;
     }
-    let values = argument.get_possible_values();
-    let values = values.iter().filter(|value| !value.is_hide_set() && !argument.is_hide_possible_values_set());
+    let values = if argument.is_hide_possible_values_set() { Vec::new() } else { argument.get_possible_values() };
     for value in values {
         let help = value.get_help().map(|help| format!(": {help}")).unwrap_or_default();
         let _ = write!(text, "{LINE_BREAK}`{}`{help}", value.get_name());
@@ -100,13 +100,5 @@ fn escaped(text: &str) -> String {
 }
 
 fn wrapped(text: &str) -> String {
-    let mut lines: Vec<String> = Vec::new();
-    for word in text.split(' ') {
-        let fits = |line: &&mut String| line.chars().count() + word.chars().count() < WIDTH;
-        match lines.last_mut().filter(fits) {
-            Some(line) => *line += &format!(" {word}"),
-            None => lines.push(word.to_owned()),
-        }
-    }
-    lines.join("\n")
+    textwrap::fill(text, textwrap::Options::new(WIDTH).break_words(false).word_splitter(WordSplitter::NoHyphenation))
 }

@@ -76,7 +76,7 @@ pub(in crate::cli) struct TestArgs {
     /// Time limit for each test in real time, such as 30s; 0 means no limit [default: no limit]
     #[arg(long, value_name = "TIME", value_parser = duration::parse)]
     pub(super) timeout: Option<Nanos>,
-    /// Find flaky tests by running each test with these seeds, such as 1..20 or 1,3-5,7; a single number N means 1..N
+    /// Find flaky tests by running each test with these seeds, such as 1..20 or 1,3-5,7
     #[arg(long, value_name = "SEEDS", value_parser = asking::seeds, conflicts_with_all = ["seed", "update", "review"])]
     pub(super) seeds: Option<SeedList>,
     /// Set a parameter that every tested script declares with `setting(…)`; may be repeated
@@ -89,7 +89,7 @@ pub(in crate::cli) struct TestArgs {
     #[arg(long, value_name = "FORMAT", value_delimiter = ',')]
     pub(super) report: Vec<ReportFormat>,
     /// File for the JUnit report [default: standard output; all other output then goes to standard error]
-    #[arg(long = "output", short = 'o', alias = "out", value_name = "FILE", requires = "report")]
+    #[arg(long = "output", short = 'o', value_name = "FILE", requires = "report")]
     pub(super) out: Option<PathBuf>,
     /// Print the results as JSON; all other output then goes to standard error
     #[arg(long)]

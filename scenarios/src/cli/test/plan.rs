@@ -9,14 +9,14 @@ use inputs::files::{Refusal, UserFiles};
 use script::{Options, is_page};
 use simulation::duration;
 use simulation::project::ProjectFile;
-use sweep::seeds::SeedList;
+use sweep::seeds::{SeedList, SeedsError};
 
 use super::args::{TestArgs, folder_of};
 use super::find::{Found, find};
 use super::obsolete::Obsolete;
 use super::page;
+use crate::cli::asking;
 use crate::cli::error::CommandError;
-use crate::cli::{asking, seeds};
 
 pub(super) struct Plan {
     pub tests: Vec<Test>,
@@ -56,9 +56,6 @@ impl Plan {
         let mut obsolete = Obsolete::all(&found.orphans);
         obsolete.retain(|snapshot| selection.takes(&snapshot.script));
 
-        if let Some(count) = args.seeds.as_ref().and_then(SeedList::bare_number) {
-            seeds::note_count(count);
-        }
         let not_selected = found.scripts.len() - scripts.len();
         let tests = scripts.into_iter().map(|path| Test::new(path, args)).collect::<Result<_, _>>()?;
         Ok(Plan { tests, refused, obsolete, not_selected })
@@ -83,21 +80,25 @@ impl Test {
 
         let is_page = is_page(&path.to_string_lossy());
         let timeout = args.timeout.or(project.test_setting("timeout", duration::parse)?);
-        let seeds = args.seeds.clone().or(project.test_setting("seeds", asking::seeds)?);
+        let seeds = args.seeds.clone().or(project.test_setting("seeds", read_project_seeds)?);
         let runs_once = || args.update || args.review || args.common.seed().is_some() || is_page && page::varies(path);
 
         Ok(Test {
             path: path.to_owned(),
             options: args.options(is_page)?,
-            seeds: seeds.filter(|_| !runs_once()).as_ref().map(each_seed).unwrap_or_default(),
+            seeds: seeds.filter(|_| !runs_once()).iter().flat_map(SeedList::iter).collect(),
             timeout: timeout.filter(|timeout| *timeout > 0).map(Duration::from_nanos),
             is_strict: args.common.strict.strict || project.has_strict_tests(),
         })
     }
 }
 
-fn each_seed(seeds: &SeedList) -> Vec<u64> {
-    seeds.bare_number().map_or_else(|| seeds.iter().collect(), |count| (1..=count).collect())
+/// In `wavetank.toml`, which has no key for a single seed of the tests, a number alone is a count.
+fn read_project_seeds(text: &str) -> Result<SeedList, SeedsError> {
+    match asking::seeds(text) {
+        Err(SeedsError::Ambiguous(count)) => asking::seeds(&format!("1..{count}")),
+        read => read,
+    }
 }
 
 /// Applies the filter, and then deals what is left to the shards.

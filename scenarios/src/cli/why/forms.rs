@@ -47,7 +47,7 @@ impl Asked<'_> {
             Shape::Text if self.args.files.iter().any(|path| is_picture(path)) => self.draw_picture(),
             Shape::Waterfall | Shape::Chain | Shape::Proof => self.draw_picture(),
             Shape::Text if !self.args.json => self.write_text().map(String::into_bytes),
-            Shape::Text | Shape::Json => self.write_json().map(String::into_bytes),
+            Shape::Text => self.write_json().map(String::into_bytes),
             Shape::Mermaid => Ok(story::mermaid(self.story).into_bytes()),
         }
     }

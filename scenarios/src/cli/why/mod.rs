@@ -1,6 +1,7 @@
 //! `wavetank why KIND/NAME [STATE]`: what an object waits for, and when and why it reached a state.
 
 mod forms;
+mod scheduling;
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -18,7 +19,6 @@ use wavetank_reports::story::{self, Log, NoStory, Question, Story};
 use self::forms::Asked;
 use super::allow_read::AllowRead;
 use super::error::{CommandError, CommandResult};
-use super::explain::{ExplainArgs, explain};
 use super::figure::is_picture;
 use super::which_run::WhichRun;
 use super::{FINE, print, write_stderr};
@@ -98,9 +98,6 @@ pub(super) struct WhyArgs {
     json: bool,
     #[command(flatten)]
     run: WhichRun,
-    /// Older spelling of --run
-    #[arg(long = "out", value_name = "RUN", hide = true, conflicts_with = "run")]
-    older_run: Option<PathBuf>,
     /// Write the answer to this file; a .svg or .png file gets a diagram of what the object still waits for, or else
     /// the proof of the cause, or else a waterfall chart. With --scheduling, draw a heatmap of the nodes into this .svg
     /// or .png file; -o may then be repeated
@@ -128,9 +125,6 @@ enum Shape {
     Chain,
     /// A chart of the run above the run without the cause, as SVG or PNG
     Proof,
-    /// Older spelling of --json
-    #[value(hide = true)]
-    Json,
 }
 
 /// The arguments that have no meaning with `--scheduling`.
@@ -139,7 +133,7 @@ const OF_STATES: [&str; 4] = ["state", "nth", "all", "format"];
 /// Runs the command.
 pub(super) fn why(args: &WhyArgs) -> CommandResult {
     if args.scheduling || args.attempt.is_some() {
-        return explain(&to_explain(args)?);
+        return scheduling::explain(args);
     }
     if args.files.len() > 1 {
         return Err(CommandError::user("-o may be repeated only with --scheduling").with_hint("name one file"));
@@ -149,28 +143,9 @@ pub(super) fn why(args: &WhyArgs) -> CommandResult {
     Ok(FINE)
 }
 
-fn to_explain(args: &WhyArgs) -> Result<ExplainArgs, CommandError> {
-    if let Some(path) = args.files.iter().find(|path| !is_picture(path)) {
-        let message = format!("-o {}: with --scheduling, the name must end in .svg or .png", path.to_text());
-        return Err(CommandError::user(message).with_hint("to save the text, use `> FILE`"));
-    }
-    Ok(ExplainArgs {
-        pod: args.object.clone(),
-        namespace: args.namespace.clone(),
-        attempt: args.attempt,
-        run: args.run.clone(),
-        older_run: args.older_run.clone(),
-        output: args.files.iter().cloned().map(super::explain::PictureFile).collect(),
-        svg: None,
-        png: None,
-        dark: args.dark,
-        json: args.json,
-    })
-}
-
 fn answer(args: &WhyArgs) -> Result<String, CommandError> {
     args.allowed.apply()?;
-    let run = args.run.open(args.older_run.as_deref())?;
+    let run = args.run.open()?;
     let (log, chart_data) = read_run(&run)?;
     let log = log.with_run(&chart_data).looking_back();
     let story = find_story(&log, args)?;
@@ -206,7 +181,7 @@ fn read_run(run: &Stored) -> Result<(Log<'_>, ChartData), CommandError> {
     let warn = |problem: &dyn Display| write_stderr(&format!("warning: {problem}"));
     let chart_data = match run.account().inspect_err(|problem| warn(problem)) {
         Ok(account) => ChartData::with_account(observer, account, Vec::new()),
-        Err(_) => ChartData::new(observer, Vec::new(), &[]),
+        Err(_) => ChartData::new(observer, Vec::new()),
     };
     let history = run.object_history().inspect_err(|problem| warn(problem)).ok().flatten();
     Ok((log, chart_data.with_history(history)))
@@ -251,7 +226,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut trace = std::fs::File::create(folder.path().join(artifacts::TRACE)).unwrap();
         session.trace_jsonl(&mut trace).unwrap();
-        let stored = Stored::open(Some(folder.path())).unwrap();
+        let stored = Stored::find(Some(folder.path())).unwrap();
         check(&live, &log_of(&stored).unwrap());
     }
 
@@ -259,7 +234,7 @@ mod tests {
     fn stories(log: &Log<'_>) -> Vec<Story> {
         let mut stories = Vec::new();
         for object in log.names() {
-            let ask = |state| Story::of(log, &Question { object: &object, state, ..Question::default() });
+            let ask = |state| Story::find(log, &Question { object: &object, state, ..Question::default() });
             stories.extend(ask(None));
             stories.extend(State::ALL.into_iter().filter_map(|state| ask(Some(state.as_str())).ok()));
         }
