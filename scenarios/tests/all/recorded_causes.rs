@@ -8,7 +8,7 @@ use wavetank::account::Account;
 use crate::folder::Folder;
 
 const CLUSTER: &str = r#"
-    fn distract() { clock_skew("worker-3", "1ms"); }
+    fn distract() { clock_skew("kubelet/worker-3", "1ms"); }
     cluster(#{ nodes: 3, etcd: 3 });
     kubectl("create deployment web --image=nginx:1.27 --replicas=4");
     kubectl("expose deployment web --port=80");
@@ -87,7 +87,7 @@ fn chains_of_silent_nodes() {
         &[json!({"what": "committed", "condition": "Unknown"})],
     );
     chains.add(
-        r#"hang("worker-1"); distract(); run_for("70s");"#,
+        r#"hang("kubelet/worker-1"); distract(); run_for("70s");"#,
         &[json!({"what": "committed", "condition": "Unknown"})],
     );
     chains.add(

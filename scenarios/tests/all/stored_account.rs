@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use artifacts::stored::Stored;
-use figures::chart_request::{self, Request};
+use figures::chart_request::{self, FigureRequest};
 use figures::film_request;
 use serde_json::json;
 use simulation::session::{Overrides, Session};
@@ -31,7 +31,7 @@ fn run(options: &str, then: &str) -> Folder {
 }
 
 fn open(folder: &Folder) -> Stored {
-    Stored::open(Some(&folder.0.join("out/a"))).unwrap()
+    Stored::find(Some(&folder.0.join("out/a"))).unwrap()
 }
 
 fn subtitle(folder: &Folder) -> String {
@@ -40,8 +40,10 @@ fn subtitle(folder: &Folder) -> String {
 
 /// The texts of a chart, one a line.
 fn texts(folder: &Folder, kind: Option<Kind>, from: &str, to: &str) -> String {
-    let request = Request { kind, from: Some(from.into()), to: Some(to.into()), ..Request::default() };
-    let scene = request.scene(&open(folder), "a", &Theme::light()).unwrap();
+    let mut request = FigureRequest { kind, ..FigureRequest::default() };
+    request.description.from = Some(from.into());
+    request.description.to = Some(to.into());
+    let scene = request.figure(&open(folder), "a", &Theme::light()).unwrap().scene;
     scene.text_boxes().into_iter().map(|(text, _)| text).collect::<Vec<_>>().join("\n")
 }
 
@@ -135,7 +137,7 @@ fn a_derived_account_has_the_pod_for_which_the_script_waited_last() {
 fn the_label_of_a_fault_gives_its_kind_and_targets() {
     let faults = [
         r#"crash("node/worker-1")"#,
-        r#"crash("worker-2")"#,
+        r#"crash("kubelet/worker-2")"#,
         r#"crash("etcd")"#,
         r#"hang("kube-scheduler")"#,
         r#"partition("worker-2", "kube-apiserver")"#,
@@ -195,7 +197,7 @@ fn a_picture_goes_by_what_a_fault_does_and_not_by_its_label() {
         session.begin_fault(label, vec![part]);
         session.start_kubectl(vec!["get".to_owned(), "nodes".to_owned()], None);
         session.run_until(100_000_000);
-        let request = Request { detail: Detail::High, ..Request::default() };
+        let request = FigureRequest { detail: Detail::High, ..FigureRequest::default() };
         film_request::film(&request, &session, &Theme::light()).unwrap().animated_svg()
     };
 

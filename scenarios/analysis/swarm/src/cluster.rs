@@ -27,9 +27,13 @@ impl Shape {
         self.etcd.iter().chain(&self.api_servers).chain(&self.deciders).cloned().collect()
     }
 
-    /// The control plane and the nodes.
+    pub fn kubelets(&self) -> Vec<String> {
+        self.nodes.iter().map(|node| format!("kubelet/{node}")).collect()
+    }
+
+    /// The control plane and the kubelets.
     pub fn everything(&self) -> Vec<String> {
-        self.control_plane().into_iter().chain(self.nodes.iter().cloned()).collect()
+        [self.control_plane(), self.kubelets()].concat()
     }
 }
 

@@ -111,7 +111,7 @@ impl Fault {
             Fault::Hang(process) => session.hang(process),
             Fault::Power(node) => session.crash(&format!("node/{node}"), false),
             Fault::Zone(zone) => session.crash(&format!("zone/{zone}"), false),
-            Fault::ShutDown(node) => session.shut_down(node),
+            Fault::ShutDown(node) => session.shut_down(&format!("node/{node}")),
             Fault::Cut { from, to, both } => session.cut(&[from], &[to], *both),
             Fault::Link { from, to, loss, delay } => {
                 let trouble = Trouble { loss: *loss as f64 / 100.0, delay: Duration::from_millis(*delay) };

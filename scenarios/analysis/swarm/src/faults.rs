@@ -163,5 +163,5 @@ fn ends(draw: &mut Draw, shape: &Shape) -> (String, String) {
 
 /// A random client of the API server.
 fn client(draw: &mut Draw, shape: &Shape) -> String {
-    if draw.chance(60) { draw.name(&shape.deciders) } else { draw.name(&shape.nodes) }
+    if draw.chance(60) { draw.name(&shape.deciders) } else { draw.name(&shape.kubelets()) }
 }

@@ -163,7 +163,8 @@ impl ChaosFault {
     pub fn begin(&self, session: &mut Session) -> Result<String, Diagnostic> {
         let name = self.target.as_str();
         match self.kind {
-            Kind::Node | Kind::Zone | Kind::Kubelet | Kind::Etcd => session.crash(name, false),
+            Kind::Kubelet => session.crash(&format!("kubelet/{name}"), false),
+            Kind::Node | Kind::Zone | Kind::Etcd => session.crash(name, false),
             Kind::ApiServer | Kind::Scheduler | Kind::ControllerManager => session.crash(name, false),
             Kind::Link => {
                 let setup = session.world().setup().clone();
@@ -183,7 +184,7 @@ fn time(mean: Nanos, mut rng: Rng) -> Nanos {
     rng.exponential(Duration::from_nanos(mean)).as_nanos().max(SHORTEST)
 }
 
-/// The targets of a kind, by the names that [`Session::crash`] and the like accept.
+/// The names of the targets of a kind. A kubelet and a link have the name of their node.
 fn targets(kind: Kind, session: &Session) -> Vec<String> {
     let setup = session.world().setup();
     let of = |which: fn(&Process) -> bool| {

@@ -197,8 +197,9 @@ fn unknown_call(signature: &str, names: &Names) -> Problem {
     }
     if let Some(signatures) = names.signatures(name) {
         let forms: Vec<String> = signatures.iter().map(|signature| format!("`{signature}`")).collect();
+        let other = if name == "measure" { "; `placement()` measures how the pods are distributed" } else { "" };
         return Problem::new(format!("`{name}` is called with the wrong number of arguments"))
-            .hint(format!("write {}", forms.join(" or ")));
+            .hint(format!("write {}{other}", forms.join(" or ")));
     }
     if names.is_function(name) {
         let given = if arguments.is_empty() { "nothing".to_string() } else { arguments.join(", ") };

@@ -157,6 +157,7 @@ fn run_shared(shared: &Shared, script: &Script, kept: Kept<'_>) -> Run {
     let inputs = host.options.overrides.record_states.then(InputRecord::default);
     let files = &inputs.iter().fold(host.files.of_script(&script.folder, script.is_page()), UserFiles::recorded_in);
     host.files = files.clone();
+    host.is_recording = crate::recorded::options(&script.text).is_some();
     host.options.overrides.folder.clone_from(&script.folder);
     let options = host.options.clone();
     drop(host);

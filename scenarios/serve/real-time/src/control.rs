@@ -47,7 +47,7 @@ impl Live {
                 self.pace.change(None, now);
                 return Ok(format!("paused at {}", duration::text(now)));
             }
-            "go" | "resume" | "speed" => {
+            "resume" | "speed" => {
                 let speed = if verb == "speed" { rest.parse::<Speed>()? } else { self.pace.speed() };
                 self.pace.change(Some(speed), now);
                 return Ok(format!("goes on from {}", duration::text(now)));

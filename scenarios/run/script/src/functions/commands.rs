@@ -69,7 +69,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     },
     Function {
         name: "stop",
-        signatures: &["process.stop()", "load.stop()"],
+        signatures: &["process.stop()", "load.stop()", "traffic.stop()"],
         summary: "Stops a background process that [`start`](#start) returned, or a running [`load`](#load) or \
             [`traffic`](#traffic). [`end`](#end) does the same.",
         example: "let watch = start(\"get service web -w\");\nrun_for(\"5s\");\nwatch.stop();",

@@ -33,11 +33,8 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     ..Function::new(Chapter::Faults, Returns::Nothing, end)
 }];
 
-/// Registers the handle. It prints like `()`, so that a script that prints a fault's result keeps its transcript.
 pub(super) fn register(engine: &mut Engine) {
     engine.register_type_with_name::<FaultHandle>("fault");
-    engine.register_fn("to_string", |_: FaultHandle| "");
-    engine.register_fn("to_debug", |_: FaultHandle| "()");
     engine.register_fn("==", |a: FaultHandle, b: FaultHandle| a == b);
     engine.register_fn("!=", |a: FaultHandle, b: FaultHandle| a != b);
 }

@@ -13,7 +13,12 @@ use crate::host::borrow;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "explain",
-    signatures: &["explain(\"pod/NAME\")", "explain(\"pod/NAME\", attempt)"],
+    signatures: &[
+        "explain(\"pod/NAME\")",
+        "explain(\"pod/NAME\", attempt)",
+        "explain(\"pod/NAME\", namespace)",
+        "explain(\"pod/NAME\", namespace, attempt)",
+    ],
     summary: "Explains why the scheduler placed a pod on its node, or why it found no node for the pod. It prints \
         which filters rejected which nodes, how the plugins scored the remaining nodes (each score times the plugin's \
         weight), and what preemption did.\n\n\

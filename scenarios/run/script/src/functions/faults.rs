@@ -338,15 +338,31 @@ fn add_node(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 /// An action for each of the processes named by the first argument.
-fn each(
+pub(super) fn each(
     call: &Call<'_>,
     does: fn(&mut Session, &str) -> Result<String, Diagnostic>,
 ) -> Fallible<impl FnOnce(&mut Session) -> Result<String, Diagnostic>> {
-    let names = names(call, 0)?;
+    let mut names = names(call, 0)?;
+    name_recorded_kubelets(call, &mut names)?;
     Ok(move |session: &mut Session| {
         let texts: Result<Vec<String>, Diagnostic> = names.iter().map(|name| does(session, name)).collect();
         Ok(texts?.join("\n"))
     })
+}
+
+/// Up to 0.1.3, `wavetank ctl crash worker-1` killed the node's kubelet, and recordings have the name as it was typed.
+fn name_recorded_kubelets(call: &Call<'_>, names: &mut [ImmutableString]) -> Fallible<()> {
+    let mut host = borrow(call.host);
+    if !host.is_recording {
+        return Ok(());
+    }
+    let nodes = &host.session()?.world().setup().nodes;
+    for name in names {
+        if nodes.iter().any(|node| *node.name == *name.as_str()) {
+            *name = format!("kubelet/{name}").into();
+        }
+    }
+    Ok(())
 }
 
 fn disk(call: &Call<'_>) -> Fallible<Dynamic> {

@@ -8,7 +8,7 @@ use wavetank_engine::registry::{Trouble, full_name};
 
 use super::effects::tidy_up;
 use super::endings::begin;
-use super::faults::act;
+use super::faults::{act, each};
 use super::targets::{names, node_names};
 use super::{Call, Chapter, Function, Receiver, Repair, Returns};
 use crate::convert::to_json;
@@ -144,10 +144,10 @@ pub(super) const FUNCTIONS: &[Function] = &[
     Function {
         name: "shutdown",
         signatures: &["shutdown(node)"],
-        summary: "Shuts down a machine, or each machine of a list. If the cluster's `kubelet` option has a \
-            `shutdown_grace_period`, the kubelet first reports the node as not ready and stops its pods, the critical \
-            pods last. Otherwise the machine is off immediately, as after `crash`. The machine boots again when the \
-            fault has ended and the shutdown is complete.",
+        summary: "Shuts down a [machine](#processes-and-machines) such as `node/worker-1`, or each machine of a list. \
+            If the cluster's `kubelet` option has a `shutdown_grace_period`, the kubelet first reports the node as not \
+            ready and stops its pods, the critical pods last. Otherwise the machine is off immediately, as after \
+            `crash`. The machine boots again when the fault has ended and the shutdown is complete.",
         example: "let fault = shutdown(\"node/worker-1\");\nrun_for(\"1m\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,
@@ -316,11 +316,7 @@ fn relief(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 fn shutdown(call: &Call<'_>) -> Fallible<Dynamic> {
-    let nodes = node_names(call)?;
-    begin(call, |session| {
-        let texts: Result<Vec<String>, Diagnostic> = nodes.iter().map(|node| session.shut_down(node)).collect();
-        Ok(texts?.join("\n"))
-    })
+    begin(call, each(call, |session, name| session.shut_down(name))?)
 }
 
 fn static_pod(call: &Call<'_>) -> Fallible<Dynamic> {

@@ -23,8 +23,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
             the result of the run.",
         example: "measure(\"ready pods\", pods().filter(|p| p.ready).len(), #{ better: \"higher\" });",
         receiver: Receiver::Cluster,
-        arity: 0..=3,
-        ..Function::new(Chapter::Explanations, Returns::Any, measure)
+        arity: 2..=3,
+        ..Function::new(Chapter::Explanations, Returns::Nothing, measure)
     },
     Function {
         name: "placement",
@@ -50,10 +50,6 @@ pub(super) const FUNCTIONS: &[Function] = &[
     },
 ];
 
-fn measure(call: &Call<'_>) -> Fallible<Dynamic> {
-    if call.args.is_empty() { placement(call) } else { state(call) }
-}
-
 fn placement(call: &Call<'_>) -> Fallible<Dynamic> {
     let measures = measures::of(borrow(call.host).session()?);
     let count = |number: u64| Dynamic::from(number as i64);
@@ -78,7 +74,7 @@ fn placement(call: &Call<'_>) -> Fallible<Dynamic> {
 }
 
 /// Records a figure that the script states.
-fn state(call: &Call<'_>) -> Fallible<Dynamic> {
+fn measure(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = one_line(&call.text(0, "name")?);
     if name.trim().is_empty() {
         return Err(Problem::new("a metric needs a name").hint("write measure(\"downtime\", 3.5, \"s\")").into());

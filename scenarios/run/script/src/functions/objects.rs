@@ -53,7 +53,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     },
     Function {
         name: "get",
-        signatures: &["get(\"KIND/NAME\")", "get(kind, name)"],
+        signatures: &["get(\"KIND/NAME\")", "get(kind, name)", "get(kind, name, namespace)"],
         summary: "Returns one object, or `()` if the object does not exist. `\"KIND/NAME\"` is a [target](#targets), \
             so you can add `-n NAMESPACE`.",
         example: "let web = get(\"deployment/web\");\n\

@@ -30,7 +30,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
             | `fail`, `fail TEXT` | it fails like a command, with `TEXT` as the output |\n\
             | `500, 30s: ok` | the outcome changes over time: here it is 500 at first, and `ok` 30 s from now |\n\
             | `500 until restart` | it gets 500 until the container restarts, as with a deadlock. After the restart, \
-            the pod's annotations apply again |\n\n\
+            the pod's annotations apply again |\n\
+            | `\"\"` | the pod's annotations apply again, as after `fault.end()` |\n\n\
             You can also set the outcome with an annotation on the pod. `wavetank.dev/health` applies to all probes. \
             `wavetank.dev/liveness`, `wavetank.dev/readiness` and `wavetank.dev/startup` each apply to one kind of \
             probe. Append `.CONTAINER` to the annotation's name to apply it to one container. Times in an annotation \

@@ -19,7 +19,7 @@ const RECORD_DELAY: Nanos = 1_000_000_000;
 
 pub(super) const FUNCTIONS: &[Function] = &[Function {
     name: "why",
-    signatures: &["why(\"KIND/NAME\")", "why(target, state)"],
+    signatures: &["why(\"KIND/NAME\")", "why(target, state)", "why(\"KIND/NAME -n NAMESPACE\", state)"],
     summary: "Explains when and why an object reached a state such as `\"Ready\"`, `\"Scheduled\"` or `\"Deleted\"`. \
         It prints the steps that led to the state, starting with the command that caused them, and the time that each \
         step took. If the object is not as it should be, `why` first prints what the object waits for. The command \
@@ -42,7 +42,7 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
     example: "let story = why(`pod/${pods()[0].name}`, \"Scheduled\");\n\
         expect(story.took < 1.0, \"the pod was scheduled quickly\");",
     receiver: Receiver::Cluster,
-    arity: 1..=3,
+    arity: 1..=2,
     ..Function::new(Chapter::Explanations, Returns::Map, why)
 }];
 
@@ -93,10 +93,11 @@ fn read_targets(call: &Call<'_>) -> Fallible<Vec<Target>> {
         let targets: Result<_, _> = read_texts(call, 0)?.iter().map(|text| Target::parse(text)).collect();
         return Ok(targets.map_err(Problem::from)?);
     }
-    let is_portion = split_portion(&call.target_text(0, "object")?).0.is_some();
+    let text = call.target_text(0, "object")?;
+    let is_portion = split_portion(&text).0.is_some();
     match choose_one(call, "object", 2) {
         // Labels may also select several objects, or deleted ones.
-        Err(_) if !is_portion => Ok(vec![call.target("object", 2)?]),
+        Err(_) if !is_portion => Ok(vec![Target::parse(&text).map_err(Problem::from)?]),
         one => Ok(vec![one?]),
     }
 }

@@ -139,6 +139,8 @@ pub(super) struct Host {
     pub fields: Fields,
     /// Whether the user of a console has taken over.
     pub is_interactive: bool,
+    /// Whether `wavetank serve --record` has written the script.
+    pub is_recording: bool,
     /// Processes in the background that have not ended yet.
     pub jobs: Vec<ProcessId>,
     pub reading: Reading,
@@ -333,6 +335,7 @@ impl Host {
             noticing: Noticing::default(),
             fields: Fields::default(),
             is_interactive: false,
+            is_recording: false,
             jobs: Vec::new(),
             reading: Reading::default(),
             page: None,

@@ -17,7 +17,6 @@ use crate::functions::{self, Function, types};
 use crate::{closures, limits, object};
 
 const INTRODUCTION: &str = include_str!("introduction.md");
-const OLDER_SPELLINGS: &str = include_str!("older-spellings.md");
 /// For each example that prints something, a line `=== NAME` and its output.
 const PRINTED: &str = include_str!("printed.txt");
 
@@ -104,13 +103,13 @@ fn write_chapter(chapter: Chapter, functions: &[&Function]) -> String {
 pub fn markdown() -> String {
     let mut out = format!("{INTRODUCTION}{}", contents());
     for (chapter, functions) in group_by_chapter() {
-        // The limits come before the appendices.
+        // The limits come before the appendix.
         if chapter == Chapter::Sessions {
             out.push_str(&bounds());
         }
         out.push_str(&write_chapter(chapter, &functions));
     }
-    format!("{out}\n{OLDER_SPELLINGS}")
+    out
 }
 
 /// The entry of one function as Markdown.

@@ -31,12 +31,12 @@ fn what_is_begun_in_during_and_only_that_is_over_with_it() {
 #[test]
 fn an_at_that_falls_into_a_during_that_waits_keeps_its_faults() {
     let text = shown(
-        "at(\"12s\", || hang(\"worker-2\"));
+        "at(\"12s\", || hang(\"kubelet/worker-2\"));
         during(\"10s\", \"20s\", || { crash(\"etcd-0\"); run_for(\"5s\"); });
         during(\"5s\", || watch_delay(\"kube-scheduler\", \"2s\"));
-        run_for(\"30s\"); resume(\"worker-2\");",
+        run_for(\"30s\"); resume(\"kubelet/worker-2\");",
     );
-    assert!(text.contains("↯ etcd-0 is started again") && !text.contains("ended: worker-2"), "{text}");
+    assert!(text.contains("↯ etcd-0 is started again") && !text.contains("ended: kubelet/worker-2"), "{text}");
     assert!(text.contains("ended: watches of kube-scheduler delayed (+2s)"), "{text}");
 }
 
@@ -52,11 +52,11 @@ fn faults_that_make_no_sense_are_answered() {
         ("crash(\"zone/a\");", "no node has a zone"),
         ("crash(\"worker-3\");", "did you mean `worker-"),
         ("clock_skew(\"etcd-0\", \"90s\");", "etcd does not use the wall clock"),
-        ("clock_skew(\"worker-1\", \"soon\");", "soon"),
+        ("clock_skew(\"kubelet/worker-1\", \"soon\");", "soon"),
         ("watch_delay(\"kube-apiserver\", \"1s\");", "does not watch the API server"),
-        ("watch_drop(\"worker-1\", 2);", "above 0 and at most 1"),
-        ("watch_drop(\"worker-1\", \"1us\");", "at least 100ms"),
-        ("watch_drop(\"worker-1\", \"1s\", \"burn\");", "\"break\" or \"expire\""),
+        ("watch_drop(\"kubelet/worker-1\", 2);", "above 0 and at most 1"),
+        ("watch_drop(\"kubelet/worker-1\", \"1us\");", "at least 100ms"),
+        ("watch_drop(\"kubelet/worker-1\", \"1s\", \"burn\");", "\"break\" or \"expire\""),
         ("full_disk(\"worker-1\");", "only members of etcd have a disk"),
         (
             "partition(\"all nodes\", \"all nodes\"); partition(\"etcd\", \"etcd-0\"); partition(\"etcd-0\", \"etcd-0\");",

@@ -73,7 +73,7 @@ fn commands_print_what_is_defined_for_them() {
 #[test]
 fn a_kubelet_that_is_away_answers_nothing() {
     let text = shown(
-        "crash([\"worker-1\", \"worker-2\"]); kubectl(\"logs talker -c a\"); kubectl(\"exec talker -c a -- date\");",
+        "crash([\"kubelet/worker-1\", \"kubelet/worker-2\"]); kubectl(\"logs talker -c a\"); kubectl(\"exec talker -c a -- date\");",
     );
     let refused = ":10250: connect: connection refused\n";
     assert!(

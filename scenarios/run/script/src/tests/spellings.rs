@@ -1,4 +1,4 @@
-//! Old and new spellings of targets, ends of faults and time limits do the same.
+//! The forms of targets, of ends of faults and of time limits do the same, and ambiguous forms are refused.
 
 use super::{error_of, plain, transcript};
 
@@ -61,15 +61,14 @@ fn every_function_accepts_every_form_of_a_target() {
 
 #[test]
 fn a_further_argument_is_the_namespace_too() {
-    let old = r#"why(`pod/${pod}`, "Ready", "shop"); explain(`pod/${pod}`, "shop", 1);
+    let apart = r#"explain(`pod/${pod}`, "shop", 1);
         print(get("deployment", "web", "shop").name + list("pods", "shop").len() + list("pods", "*").len());
         chart(#{ of: "deployment/web", namespace: "shop" }); wait("pods -l app=web -n shop", "Ready");"#;
-    let new = r#"why(`pod/${pod} -n shop`, "Ready"); explain(`pod/${pod} -n shop`, 1);
+    let joined = r#"explain(`pod/${pod} -n shop`, 1);
         print(get("deployment/web", "shop").name + list("pods -n shop").len() + list("pods -A").len());
         chart(#{ of: "deployment/web -n shop" }); wait("shop:app=web", "Ready");"#;
-    let old = outcome(old);
-    let new = outcome(new);
-    assert_eq!((old.0, old.1.replace("pods -l app=web -n shop", "shop:app=web")), new);
+    let (fingerprint, shown) = outcome(apart);
+    assert_eq!((fingerprint, shown.replace("pods -l app=web -n shop", "shop:app=web")), outcome(joined));
     outcome(
         r#"kubectl("create clusterrole a:b --verb=get --resource=pods");
         expect(get("clusterrole", "a:b") != () && get("clusterrole/a:b") != (), "a colon in a name");
@@ -85,7 +84,8 @@ fn wrong_targets_and_handles_are_explained() {
         (r#"health("a:pod/x -n b", "all", "ok")"#, TWO),
         (r#"traffic("a:service/x -n b")"#, TWO),
         (r#"demand("a:pod/x -n b", "1")"#, TWO),
-        (r#"why("pod/x -n a", "Ready", "b")"#, TWO),
+        (r#"why("pod/x", "Ready", "b")"#, r#"`why("KIND/NAME -n NAMESPACE", state)`"#),
+        ("measure()", "`placement()`"),
         (r#"explain("a:pod/x", "b")"#, TWO),
         (r#"get("pod -n a", "x", "b")"#, TWO),
         (r#"list("pods -A", "b")"#, TWO),
@@ -113,7 +113,7 @@ fn a_handle_ends_its_fault_as_the_repair_by_name_does() {
     const HEAL: &str = "heal()";
     let faults = [
         (r#"crash("etcd-0")"#, r#"restart("etcd-0")"#),
-        (r#"crash(["kube-scheduler", "kubelet/worker-1"])"#, r#"restart(["kube-scheduler", "worker-1"])"#),
+        (r#"crash(["kube-scheduler", "kubelet/worker-1"])"#, r#"restart(["kube-scheduler", "kubelet/worker-1"])"#),
         (r#"crash("node/worker-1")"#, r#"restart("node/worker-1")"#),
         (r#"terminate("kube-scheduler")"#, r#"restart("kube-scheduler")"#),
         (r#"shutdown("node/worker-1")"#, r#"restart("node/worker-1")"#),
@@ -125,7 +125,7 @@ fn a_handle_ends_its_fault_as_the_repair_by_name_does() {
         (r#"disk("etcd-0", "45ms")"#, HEAL),
         (r#"full_disk("etcd-0")"#, HEAL),
         (r#"slow_cpu("kube-apiserver", 20)"#, r#"slow_cpu("kube-apiserver", 1)"#),
-        (r#"clock_skew("kubelet/worker-1", "+90s")"#, r#"clock_skew("worker-1", "0s")"#),
+        (r#"clock_skew("kubelet/worker-1", "+90s")"#, r#"clock_skew("kubelet/worker-1", "0s")"#),
         (r#"watch_delay("kube-scheduler", "2s")"#, r#"watch_delay("kube-scheduler", "0s")"#),
         (r#"watch_drop("kube-scheduler", "2s")"#, HEAL),
         ("registry_down()", "registry_up()"),
@@ -214,22 +214,48 @@ fn handles_work_with_planned_faults() {
 }
 
 #[test]
-fn a_handle_prints_like_nothing_but_is_something() {
+fn a_handle_is_a_value_of_its_own() {
     let text = transcript(
         r#"cluster(); let r = crash("etcd-0"); print(`<${r}> ${[r]} ${r == ()} ${() != r}`);
-        ["worker-1"].for_each(|| crash(this));"#,
+        ["kubelet/worker-1"].for_each(|| crash(this));"#,
     );
-    assert!(text.contains("<> [()] false true"), "{text}");
+    assert!(text.contains("<fault> [fault] false true"), "{text}");
 }
 
 #[test]
-fn a_kubelet_placement_and_time_limits_have_both_spellings() {
-    let old = r#"crash("worker-1"); shutdown("worker-2"); print(measure()); kubectl_for("2s", "get pods -w");
-        etcdctl_for("1s", "watch a"); within("5s", || true, "a"); expect_within("5s", || true, "b");"#;
-    let new = r#"crash("kubelet/worker-1"); shutdown("node/worker-2"); print(placement());
-        kubectl_for("get pods -w", "2s");
-        etcdctl_for("watch a", "1s"); within(|| true, "a", "5s"); expect_within(|| true, "b", "5s");"#;
-    let old = outcome(old);
-    let new = outcome(new);
-    assert_eq!(old, (new.0, new.1.replace("kubelet/worker-1 is killed", "worker-1 is killed")));
+fn a_time_limit_is_the_first_or_the_last_argument() {
+    let first = r#"kubectl_for("2s", "get pods -w"); etcdctl_for("1s", "watch a");
+        within("5s", || true, "a"); expect_within("5s", || true, "b");"#;
+    let last = r#"kubectl_for("get pods -w", "2s"); etcdctl_for("watch a", "1s");
+        within(|| true, "a", "5s"); expect_within(|| true, "b", "5s");"#;
+    assert_eq!(outcome(first), outcome(last));
+}
+
+#[test]
+fn a_plain_node_name_is_neither_a_machine_nor_a_process() {
+    let refuse = |call: &str| error_of(&format!("cluster(#{{ nodes: 1 }});\n{call};"));
+    for function in ["crash", "terminate", "restart", "shutdown"] {
+        let report = refuse(&format!("{function}(\"worker-1\")"));
+        assert!(report.contains("\"node/worker-1\"") && report.contains("\"kubelet/worker-1\""), "{report}");
+    }
+    for call in [
+        r#"hang("worker-1")"#,
+        r#"resume("worker-1")"#,
+        r#"slow_cpu("worker-1", 2)"#,
+        r#"clock_skew("worker-1", "5s")"#,
+        r#"watch_delay("worker-1", "5s")"#,
+        r#"watch_drop("worker-1", "5s")"#,
+        r#"reconfigure("worker-1", #{ maxPods: 20 })"#,
+    ] {
+        let report = refuse(call);
+        assert!(report.contains("write \"kubelet/worker-1\" for its kubelet"), "{report}");
+    }
+}
+
+#[test]
+fn a_plain_node_name_in_a_recording_is_the_kubelet() {
+    let orders = r#"cluster(#{ nodes: 2 }); crash("worker-1"); restart("worker-1"); terminate("worker-1");
+        hang("worker-2"); resume("worker-2"); run_for("5s");"#;
+    let recorded = transcript(&format!("{}{{}}\n{orders}", crate::recorded::HEAD));
+    assert_eq!(recorded, transcript(&orders.replace("\"worker", "\"kubelet/worker")));
 }

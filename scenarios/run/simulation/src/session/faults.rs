@@ -17,7 +17,7 @@ use super::Session;
 use super::effects::{self, Request};
 use super::endings::Part;
 use super::observer::faults::{FaultRegister, description, target_at, targets_by_kind};
-use super::places::{ETCD, NODE, find_endpoints};
+use super::places::{ETCD, NODE, expect_machine_or_process, expect_process};
 use crate::duration::text as time;
 use crate::spec::etcd::DiskSpeed;
 
@@ -128,14 +128,6 @@ impl Session {
         Ok(format!("{name} loses power"))
     }
 
-    /// What a fault calls stopped processes. For a kubelet it is the process name, whichever alias the script used.
-    fn name_of_stopped(&self, processes: &[Process], name: &str) -> String {
-        match processes {
-            [process @ Process::Kubelet(_)] => process.name(self.world.setup()).to_string(),
-            _ => name.to_owned(),
-        }
-    }
-
     /// Ends all link, disk, CPU and clock faults.
     pub fn heal(&mut self) -> String {
         let over = self.world.heal();
@@ -155,17 +147,18 @@ impl Session {
                 return Ok(proxies);
             }
         }
-        let clients = find_endpoints(self, name)?;
+        expect_process(self, name)?;
+        let clients = self.endpoints(name)?;
         match clients.iter().any(|client| matches!(client, Endpoint::Etcd(_) | Endpoint::ApiServer(_))) {
             true => Err(Diagnostic::new(format!("`{name}` does not watch the API server"))
-                .with_plain_hint("use kube-scheduler, kube-controller-manager or a node")),
+                .with_plain_hint("use kube-scheduler, kube-controller-manager or kubelet/NODE")),
             false => Ok(clients),
         }
     }
 
     fn member(&self, name: &str, what: &str) -> Result<u8, Diagnostic> {
         let members = self.world().etcd().len();
-        self.etcd_number(name).ok_or_else(|| match find_endpoints(self, name) {
+        self.etcd_number(name).ok_or_else(|| match self.endpoints(name) {
             Ok(_) => {
                 Diagnostic::new(format!("only members of etcd {what}: etcd-0 to etcd-{}", members.saturating_sub(1)))
             }
@@ -199,9 +192,9 @@ impl Session {
     fn pairs(&self, from: &[&str], to: &[&str]) -> Result<Vec<(Endpoint, Endpoint)>, Diagnostic> {
         let mut pairs = Vec::new();
         for a in from {
-            let these = self.with_proxies(a, find_endpoints(self, a)?);
+            let these = self.with_proxies(a, self.endpoints(a)?);
             for b in to {
-                let those = self.with_proxies(b, find_endpoints(self, b)?);
+                let those = self.with_proxies(b, self.endpoints(b)?);
                 let all = these.iter().flat_map(|a| those.iter().map(|b| (*a, *b)));
                 let before = pairs.len();
                 pairs.extend(all.filter(|(a, b)| a != b));
@@ -253,6 +246,7 @@ impl Session {
             return if gently { self.terminate_pods(name) } else { self.crash_pods(name) }
                 .map_err(|error| error.diagnostic());
         }
+        expect_machine_or_process(self, name)?;
         if let Some(nodes) = self.machines(name) {
             return self.lose_power(name, nodes?, gently);
         }
@@ -261,9 +255,8 @@ impl Session {
             return Err(Diagnostic::new(format!("`{name}` is not running"))
                 .with_plain_hint(format!("start it with restart(\"{name}\")")));
         }
-        let subject = self.name_of_stopped(&processes, name);
         let parts = processes.into_iter().map(|process| Fault::Down { process, gently }).collect();
-        self.begin_fault_of(&[&subject], &format!("{subject}{DOWN}"), parts);
+        self.begin_fault_of(&[name], &format!("{name}{DOWN}"), parts);
         Ok(format!("{name} {}", if gently { "is terminated (SIGTERM)" } else { "is killed (SIGKILL)" }))
     }
 
@@ -272,9 +265,10 @@ impl Session {
         if self.names_pods(name) {
             return self.revive_pods(name, true).map_err(|error| error.diagnostic());
         }
-        let processes = self.processes_of(name.strip_prefix(NODE).unwrap_or(name))?;
-        let supervised = self.world.setup().supervised;
+        expect_machine_or_process(self, name)?;
         let machines = self.machines(name).transpose()?.unwrap_or_default();
+        let processes = self.processes_of(name)?;
+        let supervised = self.world.setup().supervised;
         // A node that is shutting down boots after it is off. A process on it starts now and stops with the node.
         let later: Vec<u32> = machines.into_iter().filter(|node| self.world.boot_after_shutdown(*node)).collect();
         let waits = |process: &Process| later.iter().any(|node| *process == Process::Kubelet(*node));
@@ -408,7 +402,7 @@ impl Session {
 
     /// Fills the disk of an etcd member, or of each of a group.
     pub fn full_disk(&mut self, name: &str) -> Result<String, Diagnostic> {
-        let members: Vec<u8> = match find_endpoints(self, name)?.into_iter().map(etcd_member).collect() {
+        let members: Vec<u8> = match self.endpoints(name)?.into_iter().map(etcd_member).collect() {
             Some(members) => members,
             None => vec![self.member(name, "have a disk")?],
         };
@@ -439,7 +433,9 @@ impl Session {
             return Err(Diagnostic::new(
                 "etcd does not use the wall clock: its leases and elections measure elapsed time",
             )
-            .with_plain_hint("clock_skew works on kube-apiserver, kube-controller-manager, kube-scheduler and nodes"));
+            .with_plain_hint(
+                "clock_skew works on kube-apiserver, kube-controller-manager, kube-scheduler and kubelet/NODE",
+            ));
         }
         self.replace(|part| matches!(part, Fault::Clock { process, .. } if processes.contains(process)));
         let parts = processes.iter().map(|process| Fault::Clock { process: *process, by }).collect();
@@ -542,7 +538,7 @@ mod tests {
         let session = session();
         assert_eq!(session.endpoint("etcd-2"), Ok(Endpoint::Etcd(2)));
         assert_eq!(session.endpoint("worker-2"), Ok(Endpoint::Kubelet(1)));
-        let text = session.endpoint("kube-api-server").err().unwrap_or_default();
+        let text = session.endpoint("kube-api-server").unwrap_err().to_string();
         assert!(text.contains("there is no `kube-api-server`") && text.contains("did you mean"), "{text}");
         assert!(session.endpoint("etcd-3").is_err());
     }
@@ -573,9 +569,9 @@ mod tests {
         assert_eq!(session.world().faults().collect::<Vec<_>>(), ["kube-scheduler hangs"]);
         assert_eq!(session.resume("kube-scheduler"), Ok("kube-scheduler continues (SIGCONT)".to_owned()));
         assert!(session.resume("kube-scheduler").is_err());
-        assert!(session.hang("worker-1").is_ok() && session.crash("worker-1", false).is_ok());
+        assert!(session.hang("kubelet/worker-1").is_ok() && session.crash("kubelet/worker-1", false).is_ok());
         assert_eq!(session.world().faults().collect::<Vec<_>>(), ["kubelet/worker-1 down"]);
-        assert!(session.hang("worker-1").is_err_and(|text| text.to_string().contains("is not running")));
+        assert!(session.hang("kubelet/worker-1").is_err_and(|text| text.to_string().contains("is not running")));
         assert_eq!(session.slow_cpu("kube-apiserver", 2.5), Ok("slow CPU of kube-apiserver (×2.5)".to_owned()));
         assert_eq!(session.heal(), "healed: slow CPU of kube-apiserver (×2.5)");
     }
@@ -615,9 +611,12 @@ mod tests {
         let later = |session: &mut Session, seconds: u64| session.run_until(session.now() + seconds * 1_000_000_000);
         let faults = |session: &Session| session.world().faults().map(str::to_owned).collect::<Vec<_>>();
         later(&mut session, 5);
-        assert!(session.shut_down("worker-1").is_ok());
-        assert!(session.crash("worker-1", false).is_ok(), "its kubelet is killed, and nothing holds the machine up");
-        assert_eq!(session.restart("worker-1"), Ok("worker-1 is started".to_owned()));
+        assert!(session.shut_down("node/worker-1").is_ok());
+        assert!(
+            session.crash("kubelet/worker-1", false).is_ok(),
+            "its kubelet is killed, and nothing holds the machine up"
+        );
+        assert_eq!(session.restart("kubelet/worker-1"), Ok("kubelet/worker-1 is started".to_owned()));
         assert_eq!(
             faults(&session),
             ["shutdown of node/worker-1"],
@@ -627,7 +626,7 @@ mod tests {
         assert_eq!((session.world().boots(0), faults(&session).len()), (Some(1), 1));
         assert_eq!(session.restart("node/worker-1"), Ok("node/worker-1 is started".to_owned()));
         later(&mut session, 5);
-        assert!(session.shut_down("worker-1").is_ok());
+        assert!(session.shut_down("node/worker-1").is_ok());
         let boots = Ok("node/worker-1 boots as soon as it has shut down".to_owned());
         assert_eq!(session.restart("node/worker-1"), boots);
         assert_eq!(faults(&session), Vec::<String>::new());

@@ -13,7 +13,7 @@ use wavetank_engine::process::Process;
 use wavetank_engine::registry::{Registries, Scope, Trouble, full_name};
 
 use super::Session;
-use super::places::{NODE, find_endpoint, find_endpoints};
+use super::places::{KUBELET, NODE, is_plain_node};
 
 impl Session {
     /// Begins a fault of all registries, one host, or one image.
@@ -74,7 +74,7 @@ impl Session {
     /// The index and name of a node; `node/worker-1` is `worker-1`.
     pub(super) fn node(&self, name: &str) -> Result<(u32, Name), Diagnostic> {
         let name = name.strip_prefix(NODE).unwrap_or(name);
-        match find_endpoint(self, name)? {
+        match self.endpoint(name)? {
             Endpoint::Kubelet(index) => Ok((index, name.into())),
             _ => Err(format!("`{name}` is not a node").into()),
         }
@@ -104,7 +104,7 @@ impl Session {
     /// # Errors
     /// When there is no such node.
     pub fn pod_network_down(&mut self, name: &str) -> Result<String, Diagnostic> {
-        let places = find_endpoints(self, name.strip_prefix(NODE).unwrap_or(name))?;
+        let places = self.endpoints(name.strip_prefix(NODE).unwrap_or(name))?;
         let part = |place| if let Endpoint::Kubelet(node) = place { Some(Fault::PodNetwork(node)) } else { None };
         let parts: Option<Vec<Fault>> = places.into_iter().map(part).collect();
         let fault = format!("no pod network on {name}");
@@ -112,19 +112,26 @@ impl Session {
         Ok(fault)
     }
 
-    /// Shuts a node down gracefully.
+    /// Shuts down `node/worker-1`, or each node of a group, gracefully.
     ///
     /// # Errors
     /// When there is no such node, or its kubelet does not run.
-    pub fn shut_down(&mut self, node: &str) -> Result<String, Diagnostic> {
-        let (index, _) = self.node(node)?;
-        self.shut_down_node(index)
+    pub fn shut_down(&mut self, name: &str) -> Result<String, Diagnostic> {
+        if is_plain_node(self, name) {
+            let forms = format!(
+                "write \"{NODE}{name}\" for the whole machine, or terminate(\"{KUBELET}{name}\") for only its kubelet"
+            );
+            return Err(Diagnostic::new(format!("`{name}` could be the machine or its kubelet")).with_plain_hint(forms));
+        }
+
+        let mut texts = Vec::new();
+        for place in self.endpoints(name)? {
+            let Endpoint::Kubelet(node) = place else { return Err(format!("`{name}` is not a node").into()) };
+            texts.push(self.shut_down_node(node)?);
+        }
+        Ok(texts.join("\n"))
     }
 
-    /// Writes a manifest into the static pod directory of a node.
-    ///
-    /// # Errors
-    /// When there is no such node, or the manifest is none of a static pod.
     pub fn static_pod(&mut self, node: &str, manifest: &Value) -> Result<String, Diagnostic> {
         let (index, name) = self.node(node)?;
         let pod =
@@ -235,7 +242,7 @@ mod tests {
         let mut session = session();
         assert!(session.shut_down("node/worker-1").is_ok_and(|said| said.contains("at once")));
         assert_eq!(faults(&session), ["shutdown of node/worker-1"]);
-        assert!(session.shut_down("worker-1").is_err_and(|why| why.to_string().contains("is not running")));
+        assert!(session.shut_down("node/worker-1").is_err_and(|why| why.to_string().contains("is not running")));
         assert!(session.restart("node/worker-1").is_ok());
         assert!(faults(&session).is_empty());
     }

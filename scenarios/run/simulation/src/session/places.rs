@@ -13,7 +13,7 @@ use crate::hints;
 /// Prefix of a node's kube-proxy.
 const PROXY: &str = "kube-proxy/";
 /// Prefix of a node's kubelet.
-const KUBELET: &str = "kubelet/";
+pub(super) const KUBELET: &str = "kubelet/";
 /// Prefix of a whole node.
 pub(super) const NODE: &str = "node/";
 /// Prefix of a zone: all nodes with this label `topology.kubernetes.io/zone`, or else the one before v1.17.
@@ -23,13 +23,30 @@ pub(super) const ETCD: &str = "etcd";
 
 impl Session {
     /// The network endpoint of a name: an etcd member, a process of the control plane, or a node.
-    pub fn endpoint(&self, name: &str) -> Result<Endpoint, String> {
-        find_endpoint(self, name).map_err(|error| error.to_string())
+    pub fn endpoint(&self, name: &str) -> Result<Endpoint, Diagnostic> {
+        self.one(name).ok_or_else(|| self.unknown(name))
     }
 
     /// The network endpoints of a name or group; at least one.
-    pub fn endpoints(&self, name: &str) -> Result<Vec<Endpoint>, String> {
-        find_endpoints(self, name).map_err(|error| error.to_string())
+    pub fn endpoints(&self, name: &str) -> Result<Vec<Endpoint>, Diagnostic> {
+        if let Some(endpoint) = self.one(name) {
+            return Ok(vec![endpoint]);
+        }
+        let setup = self.world().setup();
+        let group: Vec<Endpoint> = if name == ETCD {
+            (0..self.world().etcd().len() as u8).map(Endpoint::Etcd).collect()
+        } else if name == ALL_NODES {
+            (0..setup.nodes.len() as u32).map(Endpoint::Kubelet).collect()
+        } else if let Some(zone) = name.strip_prefix(ZONE) {
+            nodes_of_zone(setup, zone).map(Endpoint::Kubelet).collect()
+        } else {
+            let of_program = |process: &Process| {
+                let own = process.name(setup);
+                own.strip_prefix(name).is_some_and(|rest| rest.strip_prefix('-').is_some_and(is_number))
+            };
+            Process::control_plane(setup).filter(of_program).map(Process::endpoint).collect()
+        };
+        if group.is_empty() { Err(self.unknown(name)) } else { Ok(group) }
     }
 
     /// The name of the process of a group that leads now.
@@ -63,9 +80,10 @@ impl Session {
         leader.map(|(_, name)| name).ok_or_else(none)
     }
 
-    /// The processes of a name or group; a node's name means its kubelet.
+    /// The processes of a name or group. Those of a machine or a zone are the kubelets.
     pub(super) fn processes_of(&self, name: &str) -> Result<Vec<Process>, Diagnostic> {
-        let found = find_endpoints(self, name)?;
+        expect_process(self, name)?;
+        let found = self.endpoints(name)?;
         let processes: Vec<Process> = found.into_iter().filter_map(Process::at).collect();
         if processes.is_empty() { Err(format!("`{name}` is not a process").into()) } else { Ok(processes) }
     }
@@ -76,7 +94,7 @@ impl Session {
         if node.is_none() && !name.starts_with(ZONE) {
             return None;
         }
-        let found = find_endpoints(self, node.unwrap_or(name));
+        let found = self.endpoints(node.unwrap_or(name));
         Some(found.and_then(|places| {
             let node = |place| if let Endpoint::Kubelet(node) = place { Some(node) } else { None };
             let nodes: Vec<u32> = places.into_iter().filter_map(node).collect();
@@ -160,29 +178,27 @@ impl Session {
     }
 }
 
-pub(super) fn find_endpoint(session: &Session, name: &str) -> Result<Endpoint, Diagnostic> {
-    session.one(name).ok_or_else(|| session.unknown(name))
+/// Refuses a plain node name where both the machine and its kubelet could be meant.
+pub(super) fn expect_machine_or_process(session: &Session, name: &str) -> Result<(), Diagnostic> {
+    if !is_plain_node(session, name) {
+        return Ok(());
+    }
+    let forms = format!("write \"{NODE}{name}\" for the whole machine, or \"{KUBELET}{name}\" for only its kubelet");
+    Err(Diagnostic::new(format!("`{name}` could be the machine or its kubelet")).with_plain_hint(forms))
 }
 
-pub(super) fn find_endpoints(session: &Session, name: &str) -> Result<Vec<Endpoint>, Diagnostic> {
-    if let Some(endpoint) = session.one(name) {
-        return Ok(vec![endpoint]);
+/// Refuses a plain node name where only its kubelet would be affected, because it reads like the whole machine.
+pub(super) fn expect_process(session: &Session, name: &str) -> Result<(), Diagnostic> {
+    if !is_plain_node(session, name) {
+        return Ok(());
     }
-    let setup = session.world().setup();
-    let group: Vec<Endpoint> = if name == ETCD {
-        (0..session.world().etcd().len() as u8).map(Endpoint::Etcd).collect()
-    } else if name == ALL_NODES {
-        (0..setup.nodes.len() as u32).map(Endpoint::Kubelet).collect()
-    } else if let Some(zone) = name.strip_prefix(ZONE) {
-        nodes_of_zone(setup, zone).map(Endpoint::Kubelet).collect()
-    } else {
-        let of_program = |process: &Process| {
-            let own = process.name(setup);
-            own.strip_prefix(name).is_some_and(|rest| rest.strip_prefix('-').is_some_and(is_number))
-        };
-        Process::control_plane(setup).filter(of_program).map(Process::endpoint).collect()
-    };
-    if group.is_empty() { Err(session.unknown(name)) } else { Ok(group) }
+    Err(Diagnostic::new(format!("`{name}` is a node, not a process"))
+        .with_plain_hint(format!("write \"{KUBELET}{name}\" for its kubelet")))
+}
+
+/// Whether this is the name of a node without `node/` or `kubelet/` before it.
+pub(super) fn is_plain_node(session: &Session, name: &str) -> bool {
+    matches!(session.one(name), Some(Endpoint::Kubelet(_))) && !name.contains('/')
 }
 
 /// The nodes of a zone, by their labels at set-up.
