@@ -1,6 +1,5 @@
 //! The files that the reader's machine has from the user's disk: those of a page's or script's folder.
 
-use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 
 use diagnostics::PathText;
@@ -32,18 +31,9 @@ pub struct Project {
 }
 
 impl Project {
-    /// [`Project::read_with`] the files of the machine.
-    pub fn read(folder: &Path) -> Project {
-        Project::read_with(&UserFiles::real(), folder)
-    }
-
-    /// Reads a folder. Hidden folders, those that programs fill, and wavetank's own outputs are left out.
-    pub fn read_with(files: &UserFiles, folder: &Path) -> Project {
-        Project::with_refused(&files.folder(folder)).0
-    }
-
-    /// The same, with the paths that could not be read and the reasons.
-    pub fn with_refused(folder: &Folder) -> (Project, Vec<(String, Refusal)>) {
+    /// Reads a folder. Hidden folders, those that programs fill, and wavetank's own outputs are left out. Also returns
+    /// the paths that could not be read, with the reasons.
+    pub fn read(folder: &Folder) -> (Project, Vec<(String, Refusal)>) {
         // A file becomes an input only when a command reads it: see `watched`.
         let folder = &folder.files.unrecorded().folder(&folder.path);
         let mut project = Project { name: NAME.to_owned(), source: Some(folder.path.clone()), ..Project::default() };
@@ -92,7 +82,7 @@ impl Project {
             (steps > 0).then(|| format!("{}{}", "../".repeat(steps), below.to_text()))
         };
 
-        let (other, refused) = Project::with_refused(outer);
+        let (other, refused) = Project::read(outer);
         let files = other.files.into_iter();
         self.files
             .extend(files.filter_map(|(path, content, executable)| Some((from_own(&path)?, content, executable))));
@@ -104,7 +94,7 @@ impl Project {
 
 /// The content of a file of `source`, which is recorded as an input when a program reads it.
 pub(super) fn watched(source: &Folder, path: String, content: Vec<u8>) -> Content {
-    let source = AssertUnwindSafe(source.clone());
+    let source = source.clone();
     Content::watched(content, move || drop(source.file(Path::new(&path), LARGEST)))
 }
 
@@ -152,7 +142,7 @@ mod tests {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, text).unwrap();
         }
-        let project = Project::read(folder.path());
+        let (project, _) = Project::read(&UserFiles::real().folder(folder.path()));
         let names: Vec<&str> = project.files.iter().map(|(path, ..)| path.as_str()).collect();
         assert_eq!((names, project.cut), (vec!["a/c.yaml", "b.yaml"], false));
     }
