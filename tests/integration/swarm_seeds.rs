@@ -2,7 +2,7 @@
 //! failure and recovery occurs.
 
 use rayon::prelude::*;
-use swarm::run::run;
+use swarm::run::{run, run_without_outcomes_only};
 use swarm::{Options, Outcome, Summary, cluster, renewals, report, run_kept};
 use wavetank_engine::objects::Kind;
 
@@ -25,7 +25,7 @@ fn all_holds_in_the_first_seeds_and_fast_paths_change_no_history() {
 #[ignore = "a long check of .ci/run"]
 fn in_200_seeds_all_holds_everything_happens_and_fast_paths_change_no_history() {
     // Comparing outcomes would double the time: a cluster comes to rest only in runs that are much longer.
-    let summary = summary_without_failures(SEEDS.0, SEEDS.1, run::run_without_outcomes_only);
+    let summary = summary_without_failures(SEEDS.0, SEEDS.1, run_without_outcomes_only);
     assert!(summary.never().is_empty(), "never in {SEEDS:?}: {:?}\n{}", summary.never(), summary.text());
 }
 
@@ -97,7 +97,7 @@ fn summary_without_failures(first: u64, last: u64, run: fn(u64, &Options) -> Out
     let mut summary = Summary::default();
     outcomes.iter().for_each(|outcome| summary.add(outcome));
     let failures: Vec<String> =
-        summary.failures.iter().map(|(seed, failed)| report::failure(*seed, failed, options)).collect();
+        summary.failures.iter().map(|(seed, failed)| report::describe_failure(*seed, failed, options)).collect();
     assert!(failures.is_empty(), "{}\n{}", failures.concat(), summary.text());
     summary
 }

@@ -10,9 +10,9 @@ use rayon::prelude::*;
 use simulation::duration;
 use simulation::session::Nanos;
 use swarm::report::{describe_failure, write_command};
-use swarm::run::{self, run_seed};
-use swarm::shrink::shrink_seed;
-use swarm::{Choice, GivenProfile, Options, Outcome, Runner, Summary};
+use swarm::run::{self, run_kept};
+use swarm::shrink::shrink;
+use swarm::{Choice, GivenProfile, Options, Outcome, Summary};
 use sweep::seeds::SeedList;
 
 use super::error::{CommandError, CommandResult};
@@ -114,7 +114,7 @@ fn length(text: &str) -> Result<Nanos, String> {
 /// Runs the command.
 pub(super) fn swarm(args: &SwarmArgs) -> CommandResult {
     let choice = Choice { only: args.only.clone(), without: args.without.clone() };
-    let options = Options { length: args.length, choice, renewals: args.compare_fast_paths };
+    let mut options = Options { length: args.length, choice, renewals: args.compare_fast_paths, profile: None };
     if let Some(name) = options.choice.unknown() {
         let known: Vec<&str> = swarm::plan::kinds().map(|kind| kind.name).collect();
         let hint = simulation::hints::did_you_mean(name, known.iter().copied()).map(Hint::without_label);
@@ -123,14 +123,13 @@ pub(super) fn swarm(args: &SwarmArgs) -> CommandResult {
     }
     args.out.as_deref().map_or(Ok(()), check_folder)?;
 
-    let mut runner = Runner::new(&options);
     if let (Some(argument), Some(value)) = (&args.profile, read_profile(args.profile.as_deref())?) {
-        runner.profile = Some(GivenProfile { argument: word(argument), value });
+        options.profile = Some(GivenProfile { argument: word(argument), value });
     }
-    Ok(pool(args.jobs)?.install(|| several(args, &runner)))
+    Ok(pool(args.jobs)?.install(|| several(args, &options)))
 }
 
-fn several(args: &SwarmArgs, runner: &Runner) -> u8 {
+fn several(args: &SwarmArgs, options: &Options) -> u8 {
     let seeds = args.seed.map_or_else(|| args.seeds.clone(), |seed| (seed..=seed).into());
     let bar = ProgressBar::new(seeds.count());
     let bar = progress(bar, "{bar:30} {pos}/{len} seeds, {msg} {eta}");
@@ -146,20 +145,20 @@ fn several(args: &SwarmArgs, runner: &Runner) -> u8 {
         let outcomes: Vec<Outcome> = batch
             .into_par_iter()
             .map(|seed| {
-                let (outcome, _) = run_seed(seed, runner);
+                let outcome = run::run(seed, options);
                 bar.inc(1);
                 outcome
             })
             .collect();
         for outcome in &outcomes {
             summary.add(outcome);
-            files = files.max(bar.suspend(|| report(outcome, args, runner, &mut summary)));
+            files = files.max(bar.suspend(|| report(outcome, args, options, &mut summary)));
         }
         bar.set_message(format!("{} failed", summary.failures.len()));
     }
     bar.finish_and_clear();
     if args.json {
-        print_json(&summary.describe_as_json(runner));
+        print_json(&summary.json(options));
     } else {
         print(&summary.text());
     }
@@ -167,11 +166,11 @@ fn several(args: &SwarmArgs, runner: &Runner) -> u8 {
 }
 
 /// Reports a seed and writes its files if requested; returns the exit code for the files.
-fn report(outcome: &Outcome, args: &SwarmArgs, runner: &Runner, summary: &mut Summary) -> u8 {
+fn report(outcome: &Outcome, args: &SwarmArgs, options: &Options, summary: &mut Summary) -> u8 {
     let text = !args.json;
     if let Some(failed) = &outcome.failure {
         if text {
-            print(&describe_failure(outcome.seed, failed, runner));
+            print(&describe_failure(outcome.seed, failed, options));
         }
     } else if args.verbose && text {
         print(&format!(
@@ -183,35 +182,35 @@ fn report(outcome: &Outcome, args: &SwarmArgs, runner: &Runner, summary: &mut Su
         ));
     }
     if outcome.failure.is_some() && args.shrink {
-        let small = shrink_seed(outcome, runner, |_| true);
+        let small = shrink(outcome, options, |_| true);
         if text {
             print(&format!(
                 "     after {}: {}\n     {}\n",
                 counted(small.runs, "run"),
                 small.steps.join(", "),
-                write_command(outcome.seed, &runner.with_options(small.options.clone()))
+                write_command(outcome.seed, &small.options)
             ));
         }
         summary.smallest.insert(outcome.seed, small);
     }
     match args.out.as_ref().filter(|_| outcome.failure.is_some() || args.seed.is_some()) {
-        Some(folder) => keep(outcome, runner, folder).unwrap_or_else(|error| error.report()),
+        Some(folder) => keep(outcome, options, folder).unwrap_or_else(|error| error.report()),
         None => FINE,
     }
 }
 
 /// Writes plan and trace of a seed; returns the exit code.
-fn keep(outcome: &Outcome, runner: &Runner, folder: &Path) -> CommandResult {
+fn keep(outcome: &Outcome, options: &Options, folder: &Path) -> CommandResult {
     let seed = outcome.seed;
-    let plan = runner.draw_plan(seed);
-    let mut text = format!("{}\ncluster {}\n", write_command(seed, runner), plan.cluster);
+    let plan = options.draw_plan(seed);
+    let mut text = format!("{}\ncluster {}\n", write_command(seed, options), plan.cluster);
     for step in &plan.steps {
         text += &format!("[{:>9.3}s] {:<18} {:?}\n", step.at as f64 / 1e9, step.name(), step.action);
     }
     let mut output = Output::open(&Place::folder(folder.join(format!("seed-{seed}"))), SWARM)?;
     output.add("plan.txt", |out| out.write_all(text.as_bytes()));
-    let alone = runner.with_options(Options { renewals: false, ..runner.options.clone() });
-    if let (_, Some(session)) = run_seed(seed, &alone) {
+    let alone = Options { renewals: false, ..options.clone() };
+    if let (_, Some(session)) = run_kept(seed, &alone) {
         output.add(TRACE, |out| session.trace_jsonl(out));
     }
 

@@ -22,7 +22,6 @@ pub mod plan;
 pub mod renewals;
 pub mod report;
 pub mod run;
-mod runner;
 pub mod settled;
 mod shells;
 pub mod shrink;
@@ -34,7 +33,6 @@ use simulation::session::Nanos;
 pub use self::plan::{Choice, Plan};
 pub use self::report::Summary;
 pub use self::run::{Failure, Outcome, run, run_kept};
-pub use self::runner::{GivenProfile, Runner};
 
 /// Default duration of operations and faults.
 pub const LENGTH: Nanos = 180_000_000_000;
@@ -49,10 +47,30 @@ pub struct Options {
     /// Whether seeds are also compared with runs without fast paths: with each step of each lease [renewal](renewals),
     /// and with every script run.
     pub renewals: bool,
+    pub profile: Option<GivenProfile>,
+}
+
+/// A latency profile that replaces the profile that each seed draws.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GivenProfile {
+    /// The value of `--profile`, quoted for a shell.
+    pub argument: String,
+    /// The name of a built-in profile, or the text of a file.
+    pub value: String,
+}
+
+impl Options {
+    pub fn draw_plan(&self, seed: u64) -> Plan {
+        let mut plan = Plan::draw(seed, self.length, &self.choice);
+        if let Some(profile) = &self.profile {
+            plan.cluster["profile"] = profile.value.as_str().into();
+        }
+        plan
+    }
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { length: LENGTH, choice: Choice::default(), renewals: false }
+        Options { length: LENGTH, choice: Choice::default(), renewals: false, profile: None }
     }
 }

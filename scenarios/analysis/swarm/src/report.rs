@@ -9,7 +9,7 @@ use super::invariants::sometimes::{PATHS, Sometimes};
 use super::plan::kinds;
 use super::run::{Failure, Outcome};
 use super::shrink::Shrunk;
-use super::{LENGTH, Options, Runner};
+use super::{LENGTH, Options};
 
 /// The results of a range of seeds.
 #[derive(Clone, Debug, Default)]
@@ -84,21 +84,16 @@ impl Summary {
 
     /// The summary as JSON.
     pub fn json(&self, options: &Options) -> Value {
-        self.describe_as_json(&Runner::new(options))
-    }
-
-    /// Like [`Summary::json`], with the runner's profile in the commands.
-    pub fn describe_as_json(&self, runner: &Runner) -> Value {
         let rows = |rows: Vec<(&'static str, u64)>| {
             rows.into_iter().map(|(name, count)| (name.to_owned(), json!(count))).collect::<serde_json::Map<_, _>>()
         };
         let failures = self.failures.iter().map(|(seed, failure)| {
             let mut row = json!({
                 "seed": seed, "invariant": failure.invariant, "seconds": failure.at as f64 / 1e9, "record": failure.record,
-                "object": failure.object, "text": failure.text, "replay": write_command(*seed, runner),
+                "object": failure.object, "text": failure.text, "replay": write_command(*seed, options),
             });
             if let Some(small) = self.smallest.get(seed) {
-                let command = write_command(*seed, &runner.with_options(small.options.clone()));
+                let command = write_command(*seed, &small.options);
                 row["smallest"] = json!({"runs": small.runs, "steps": small.steps, "replay": command});
             }
             row
@@ -112,12 +107,7 @@ impl Summary {
 }
 
 /// Describes a failure for the terminal.
-pub fn failure(seed: u64, failure: &Failure, options: &Options) -> String {
-    describe_failure(seed, failure, &Runner::new(options))
-}
-
-/// Like [`failure`], with the runner's profile in the command.
-pub fn describe_failure(seed: u64, failure: &Failure, runner: &Runner) -> String {
+pub fn describe_failure(seed: u64, failure: &Failure, options: &Options) -> String {
     let about = if failure.object.is_empty() { String::new() } else { format!("{}: ", failure.object) };
     format!(
         "FAIL seed {seed}: {}\n     at {}, record {}\n     {about}{}\n     {}\n",
@@ -125,20 +115,14 @@ pub fn describe_failure(seed: u64, failure: &Failure, runner: &Runner) -> String
         duration::text(failure.at),
         failure.record,
         failure.text.replace('\n', "\n     "),
-        write_command(seed, runner),
+        write_command(seed, options),
     )
 }
 
 /// The command that repeats a run.
-pub fn replay(seed: u64, options: &Options) -> String {
-    write_command(seed, &Runner::new(options))
-}
-
-/// Like [`replay`], with the runner's profile.
-pub fn write_command(seed: u64, runner: &Runner) -> String {
-    let options = &runner.options;
+pub fn write_command(seed: u64, options: &Options) -> String {
     let mut line = format!("wavetank swarm --seed {seed}");
-    if let Some(profile) = &runner.profile {
+    if let Some(profile) = &options.profile {
         line += &format!(" --profile {}", profile.argument);
     }
     if options.length != LENGTH {
@@ -165,6 +149,7 @@ mod tests {
         let options = Options {
             length: 60_000_000_000,
             renewals: false,
+            profile: None,
             choice: Choice { only: vec!["crash".into(), "deployment".into()], without: vec!["crash-2".into()] },
         };
         let failed = Failure {
@@ -174,7 +159,7 @@ mod tests {
             object: "default/db-0".into(),
             text: "it has containers on two nodes".into(),
         };
-        let text = failure(4711, &failed, &options);
+        let text = describe_failure(4711, &failed, &options);
         assert_eq!(
             text,
             "FAIL seed 4711: a pod runs once\n     at 1m1.5s, record 77\n     default/db-0: it has containers on two nodes\n     \

@@ -18,7 +18,7 @@ use super::histories::{self, Writes};
 use super::invariants::sometimes::Sometimes;
 use super::invariants::{Broken, Watcher};
 use super::plan::{Action, Plan, Step};
-use super::{Options, Runner, settled};
+use super::{Options, settled};
 use super::{forecasts, outcomes, renewals};
 
 /// The result of a seed.
@@ -55,17 +55,12 @@ pub fn run(seed: u64, options: &Options) -> Outcome {
 
 /// The same, and also returns the session at the end; `None` if it panicked.
 pub fn run_kept(seed: u64, options: &Options) -> (Outcome, Option<Session>) {
-    run_seed(seed, &Runner::new(options))
-}
-
-/// Like [`run_kept`], with the runner's profile.
-pub fn run_seed(seed: u64, runner: &Runner) -> (Outcome, Option<Session>) {
-    run_comparing(seed, runner, runner.options.renewals)
+    run_comparing(seed, options, options.renewals)
 }
 
 /// Like [`run`], but of the fast paths it compares only those that keep the history, which takes half the time.
 pub fn run_without_outcomes_only(seed: u64, options: &Options) -> Outcome {
-    run_comparing(seed, &Runner::new(options), false).0
+    run_comparing(seed, options, false).0
 }
 
 /// Only compares the account of a plan's ordinary run with that for outcomes only.
@@ -84,12 +79,12 @@ pub fn compared_runs(plan: &Plan, failure: &Failure) -> Option<[(Value, Session)
     Some(runs.map(|session| (outcomes::account(&session), session)))
 }
 
-fn run_comparing(seed: u64, runner: &Runner, with_outcomes_only: bool) -> (Outcome, Option<Session>) {
+fn run_comparing(seed: u64, options: &Options, with_outcomes_only: bool) -> (Outcome, Option<Session>) {
     let caught = panics::contain(|| {
-        let plan = runner.draw_plan(seed);
+        let plan = options.draw_plan(seed);
         let (mut outcome, session) = carry_out(seed, &plan);
         for how in [renewals::COMPARISON, forecasts::COMPARISON].iter() {
-            if runner.options.renewals && outcome.failure.is_none() && (how.applies)(&plan) {
+            if options.renewals && outcome.failure.is_none() && (how.applies)(&plan) {
                 match histories::compare(how, &plan, writes) {
                     Ok(()) => outcome.sometimes.count(how.counted),
                     Err(failure) => outcome.failure = Some(failure),

@@ -4,8 +4,8 @@
 //! each other, so the remaining steps do not change.
 
 use super::plan::Plan;
-use super::run::{Outcome, run_seed};
-use super::{Choice, Options, Runner};
+use super::run::{Outcome, run};
+use super::{Choice, Options};
 
 /// A reduced plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,13 +21,7 @@ pub struct Shrunk {
 }
 
 /// Reduces the plan of a failing seed. `going_on` decides after each run whether to continue.
-pub fn shrink(failing: &Outcome, options: &Options, going_on: impl FnMut(&Shrunk) -> bool) -> Shrunk {
-    shrink_seed(failing, &Runner::new(options), going_on)
-}
-
-/// Like [`shrink`], with the runner's profile.
-pub fn shrink_seed(failing: &Outcome, runner: &Runner, mut going_on: impl FnMut(&Shrunk) -> bool) -> Shrunk {
-    let options = &runner.options;
+pub fn shrink(failing: &Outcome, options: &Options, mut going_on: impl FnMut(&Shrunk) -> bool) -> Shrunk {
     let seed = failing.seed;
     let names = |options: &Options| Plan::draw(seed, options.length, &options.choice).names();
     let mut best = Shrunk { options: options.clone(), outcome: failing.clone(), steps: names(options), runs: 0 };
@@ -36,7 +30,7 @@ pub fn shrink_seed(failing: &Outcome, runner: &Runner, mut going_on: impl FnMut(
         let mut choice = best.options.choice.clone();
         choice.without.push(without.to_owned());
         let options = Options { choice, ..best.options.clone() };
-        let (outcome, _) = run_seed(seed, &runner.with_options(options.clone()));
+        let outcome = run(seed, &options);
         best.runs += 1;
         if outcome.failure.as_ref().map(|failure| &failure.invariant) == invariant.as_ref() {
             best.steps = names(&options);
