@@ -92,7 +92,6 @@ pub use page::Checkpoints;
 pub use page::PageRun;
 pub use parsed::Parsed;
 pub use plans::{Acted, Plans};
-pub use running::{Run, run, run_keeping_plans, run_with};
-pub use running::{run_experiment, run_in_course, run_with_offers};
+pub use running::{Run, run, run_experiment, run_keeping_plans, run_with};
 pub use script::{Script, is_page};
 pub use typed::Typed;

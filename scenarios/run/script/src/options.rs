@@ -8,6 +8,7 @@ use wavetank_reports::Fonts;
 
 use crate::interrupt::Interrupt;
 use crate::limits::Limits;
+use crate::page::Checkpoints;
 use crate::parsed::Parsed;
 
 /// Default limit on a script's virtual time. [ns]
@@ -35,6 +36,10 @@ pub struct Options {
     pub fonts: Fonts,
     /// The script, if it was parsed before.
     pub parsed: Option<Parsed>,
+    /// If lessons of a course continue the same earlier lesson and share this, that lesson runs only once.
+    pub checkpoints: Option<Checkpoints>,
+    /// Draws the pictures to suggest for each section. They are in the run's outline.
+    pub offers_pictures: bool,
 }
 
 impl Default for Options {
@@ -50,6 +55,8 @@ impl Default for Options {
             offline: Vec::new(),
             fonts: Fonts::default(),
             parsed: None,
+            checkpoints: None,
+            offers_pictures: false,
         }
     }
 }

@@ -30,7 +30,7 @@ use crate::notices::Notices;
 use crate::object::Object;
 use crate::options::{Options, Unwatched, Watcher};
 use crate::outline::Outline;
-use crate::page::{self, Checkpoints, PageRun};
+use crate::page::{self, PageRun};
 use crate::parsed::Parsed;
 use crate::plans::{Globals, Plans};
 use crate::reading::outputs;
@@ -101,22 +101,6 @@ pub fn run_with(files: &UserFiles, script: &Script, options: &Options, watcher: 
     run_to_end(Host::new(files.clone(), options.clone(), watcher), script, None)
 }
 
-/// Like [`run_with`], for a lesson of a course. If several lessons continue the same earlier lesson and share
-/// `earlier`, that lesson runs only once.
-pub fn run_in_course(files: &UserFiles, script: &Script, options: &Options, earlier: &Checkpoints) -> Run {
-    let mut host = Host::new(files.clone(), options.clone(), Box::new(Unwatched));
-    host.checkpoints = Some(earlier.clone());
-    run_to_end(host, script, None)
-}
-
-/// Like [`run_in_course`], and also draws the pictures to suggest for each section. They are in the run's outline.
-pub fn run_with_offers(files: &UserFiles, script: &Script, options: &Options, earlier: &Checkpoints) -> Run {
-    let mut host = Host::new(files.clone(), options.clone(), Box::new(Unwatched));
-    host.checkpoints = Some(earlier.clone());
-    host.offering = Some(Offering::new(script.stem()));
-    run_to_end(host, script, None)
-}
-
 /// Like [`run_with`], for a cluster that keeps running after its script. Actions that are still scheduled at the end
 /// are returned instead of skipped.
 pub fn run_keeping_plans(
@@ -159,6 +143,7 @@ fn run_shared(shared: &Shared, script: &Script, kept: Kept<'_>) -> Run {
     host.files = files.clone();
     host.is_recording = crate::recorded::options(&script.text).is_some();
     host.options.overrides.folder.clone_from(&script.folder);
+    host.offering = host.options.offers_pictures.then(|| Offering::new(script.stem()));
     let options = host.options.clone();
     drop(host);
     let texts = imports::Texts::default();
@@ -252,8 +237,7 @@ pub(crate) fn prepare(
     let source = compiled.as_ref().map_or(&script.text, |compiled| &compiled.source);
     if let Some(compiled) = &compiled {
         let mut following = page::Following::new(compiled, &script.name);
-        let is_offering = borrow(host).offering.is_some();
-        following.sections = page::FollowedSections::of(&compiled.page, script, &project, is_offering);
+        following.sections = page::FollowedSections::of(&compiled.page, script, &project, options.offers_pictures);
         borrow(host).page = Some(following);
     } else {
         borrow(host).page = None;

@@ -81,8 +81,9 @@ impl<'a> Drafting<'a> {
     pub fn try_lesson(&self, files: &UserFiles, place: usize) -> Attempt {
         let run = || -> Result<Attempt, CommandError> {
             let script = Script::load(files, &self.sources[place].path)?;
-            let options = self.args.read_options(&script, self.interrupt)?;
-            let run = script::run_in_course(files, &script, &options, &self.checkpoints);
+            let mut options = self.args.read_options(&script, self.interrupt)?;
+            options.checkpoints = Some(self.checkpoints.clone());
+            let run = script::run_with(files, &script, &options, Box::new(script::Unwatched));
             Ok(read_attempt(&run, Lesson::of(&run, script.stem(), &script.name), &script))
         };
         // The run for the site meets the same error, and reports it.

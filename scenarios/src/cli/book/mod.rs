@@ -280,8 +280,9 @@ fn chapter(
     }
     // With --live, do not reuse checkpoints. A live lesson is bundled with the files that its run has read, so the run
     // has to read the files of the earlier lessons too.
-    let earlier = if args.live { &Checkpoints::default() } else { earlier };
-    let run = runs.then(|| script::run_with_offers(&files, &script, &options, earlier));
+    let checkpoints = (!args.live).then(|| earlier.clone());
+    let for_book = script::Options { checkpoints, offers_pictures: true, ..options.clone() };
+    let run = runs.then(|| script::run_with(&files, &script, &for_book, Box::new(script::Unwatched)));
     let mut lesson = match &run {
         Some(run) if run.page.is_some() || !script.is_page() => Lesson::of(run, name, &script.name),
         _ => Lesson::of_prose(&script.text, name, &script.name),

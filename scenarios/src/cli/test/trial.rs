@@ -4,7 +4,6 @@ use std::path::Path;
 
 use artifacts::snapshot::{self, Snapshot, Stored};
 use diagnostics::PathText;
-use inputs::files::UserFiles;
 use script::outline::Item;
 use script::page::HOLDS_BEFORE;
 use script::{Checkpoints, NoEffect, Options, PageRun, Place, Problem, Run, Script};
@@ -56,11 +55,11 @@ pub(super) fn run(test: &Test, seed: Option<u64>, update: bool, stop: &Stop<'_>,
     let mut trial = Trial { outcome, change: None, failed_run: None, warnings: Vec::new() };
 
     let watched = stop.watch(test.timeout, |interrupt| {
-        let mut options = Options { interrupt, ..test.options.clone() };
+        let mut options = Options { interrupt, checkpoints: Some(earlier.clone()), ..test.options.clone() };
         options.overrides.seed = seed.or(options.overrides.seed);
         panics::contain(|| {
             let script = Script::read(&test.path).map_err(Failure::error)?;
-            Check { test, script, options, update, earlier, trial: &mut trial }.verdict()
+            Check { test, script, options, update, trial: &mut trial }.verdict()
         })
     });
 
@@ -86,7 +85,6 @@ struct Check<'a> {
     script: Script,
     options: Options,
     update: bool,
-    earlier: &'a Checkpoints,
     trial: &'a mut Trial,
 }
 
@@ -98,7 +96,7 @@ impl Check<'_> {
             stored.prepare(&mut self.options);
         }
 
-        let mut run = script::run_in_course(&UserFiles::real(), &self.script, &self.options, self.earlier);
+        let mut run = script::run(&self.script, &self.options, Box::new(script::Unwatched));
         if !self.script.is_page() && checks_nothing(&run) {
             let place = Place { file: self.script.name.clone(), line: 0, column: 0 };
             let problem = Problem::new("the script has no expectation, and does nothing that a snapshot records");
@@ -202,7 +200,7 @@ impl Check<'_> {
         for seed in page::other_seeds(&self.script, first, &self.options) {
             let mut options = self.options.clone();
             options.overrides.seed = Some(seed);
-            let run = script::run_in_course(&UserFiles::real(), &self.script, &options, self.earlier);
+            let run = script::run(&self.script, &options, Box::new(script::Unwatched));
             if let Err(mut failure) = self.healthy(run) {
                 failure.append(&format!("with --seed {seed}\n"));
                 return Err(failure);

@@ -63,7 +63,7 @@ use crate::measured::Measured;
 use crate::notices::Noticing;
 use crate::options::{Options, Watcher};
 use crate::outline::{Item, Outline, Part};
-use crate::page::{Checkpoints, Following, readable};
+use crate::page::{Following, readable};
 use crate::reading::Reading;
 use crate::typed::CommandLog;
 
@@ -146,8 +146,6 @@ pub(super) struct Host {
     pub reading: Reading,
     /// The state of the lesson, if this script was generated from a lesson.
     pub page: Option<Following>,
-    /// Saved end states of the course's earlier lessons, so that a lesson that continues them need not run them again.
-    pub checkpoints: Option<Checkpoints>,
     /// Virtual time shown by the last progress report. [ns]
     progress: Nanos,
     /// The copies that `fork` returned.
@@ -339,7 +337,6 @@ impl Host {
             jobs: Vec::new(),
             reading: Reading::default(),
             page: None,
-            checkpoints: None,
             progress: 0,
             asides: Vec::new(),
             outcome: None,

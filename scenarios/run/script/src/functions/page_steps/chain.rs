@@ -25,7 +25,7 @@ pub(super) fn run_chain(call: &Call<'_>, chain: &[Earlier]) -> Fallible<()> {
     let is_recorded = has_recording(&borrow(call.host));
     let beginning = read_beginning(&mut borrow(call.host))?;
     borrow(call.host).collect()?;
-    let checkpoints = borrow(call.host).checkpoints.clone();
+    let checkpoints = borrow(call.host).options.checkpoints.clone();
     let mut lessons = Vec::new();
     if is_recorded {
         open(call)?;

@@ -18,6 +18,12 @@ const MAX_KEPT: usize = 16;
 #[derive(Clone, Default)]
 pub struct Checkpoints(Arc<Mutex<VecDeque<Checkpoint>>>);
 
+impl std::fmt::Debug for Checkpoints {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Checkpoints")
+    }
+}
+
 /// All that the beginning of a chain depends on, besides its lessons.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Beginning {
