@@ -92,7 +92,8 @@ fn what_fails_as_it_is_written_counts_beside_rules() {
 
 #[test]
 fn a_script_without_expectations_has_nothing_to_break() {
-    let problem = |text: &str| prepare(&script(text), &Options::default()).map(drop).expect_err("a problem");
+    let problem =
+        |text: &str| prepare(&script(text), &Options::default()).map(drop).expect_err("a problem").to_string();
     assert!(problem("cluster(#{ nodes: 1 }); run_for(\"1s\");").contains("has no expectation that could break"));
     assert!(problem("cluster(#{ nodes: 1 }); run_fro(\"1s\");").contains("did you mean `run_for`?"));
 }

@@ -164,7 +164,7 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
     let runs = args.runs.unwrap_or(if args.limit_time.is_some() { u64::MAX } else { RUNS });
     let bar = progress(ProgressBar::new(runs), "{bar:30} {msg}");
     let left = |of: Duration| of.saturating_sub(elapsed());
-    let prepared = explore::prepare_search(script, options)?;
+    let prepared = explore::prepare(script, options)?;
     let found = search(&prepared, runs, args.seed, |so_far| {
         let Some(limit) = args.limit_time else {
             bar.set_position(so_far.attempts);

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use ::inputs::files::UserFiles;
 use artifacts::{Output, Place, files};
 use clap::Args;
 use diagnostics::PathText;
@@ -273,7 +274,7 @@ fn check_values(header: &Header, script: Option<&Parsed>) -> Result<(), CommandE
         values.iter().try_for_each(|value| match name.as_str() {
             SCHEDULER if !header.schedulers.is_empty() => Ok(()),
             PROFILE if header.profile_is_latency => Ok(()),
-            _ => script.map_or(Ok(()), |script| script.diagnose_setting(name, value)),
+            _ => script.map_or(Ok(()), |script| script.check_setting(name, value)),
         })?;
     }
     Ok(())
@@ -417,9 +418,10 @@ fn hand_over(
     let trial = |script: &Script| {
         let task = *runs.first()?;
         let interrupt = &prepared.options.interrupt;
-        Some(pool.install(|| sweep::run::run(script, || prepared.options(&task), interrupt, task))?.0)
+        let run = || sweep::run::run(&UserFiles::real(), script, || prepared.options(&task), interrupt, task);
+        Some(pool.install(run)?.0)
     };
-    let handed = args.cluster.submit_jobs(&Sweep {
+    let handed = args.cluster.submit(&Sweep {
         script: &prepared.script,
         files: [&args.script].into_iter().chain(&args.scheduler).cloned().chain(prepared.profiles.paths()).collect(),
         values: prepared.header.grid.0.iter().flat_map(|setting| &setting.values).map(String::as_str).collect(),

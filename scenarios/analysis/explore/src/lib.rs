@@ -22,5 +22,5 @@ mod shrink;
 mod tokens;
 mod variants;
 
-pub use search::{Broken, PrepareError, Prepared, Search, Stopped, prepare, prepare_search, search};
+pub use search::{Broken, PrepareError, Prepared, Search, Stopped, prepare, search};
 pub use shrink::{Smallest, shrink};

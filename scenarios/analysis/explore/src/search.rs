@@ -61,16 +61,6 @@ pub struct Prepared {
     writes: Vec<Write>,
 }
 
-/// Runs a script as it is written. Returns it with the settings and the profile of the options in its text, and options
-/// without them, so that an attempt needs no flags to be repeated. The error, a report with all its lines, is one
-/// in the script, or says that it has no expectation.
-pub fn prepare(script: &Script, options: &Options) -> Result<Prepared, String> {
-    prepare_search(script, options).map_err(|error| match error {
-        PrepareError::Script(_) => error.to_string(),
-        PrepareError::NoExpectation(_) | PrepareError::OnlyScheduler(_) => format!("error: {error}\n"),
-    })
-}
-
 /// Why a script cannot be explored.
 #[derive(Debug, thiserror::Error)]
 pub enum PrepareError {
@@ -87,8 +77,9 @@ pub enum PrepareError {
     OnlyScheduler(String),
 }
 
-/// [`prepare`] with an error that tells a crash from an error in the script.
-pub fn prepare_search(script: &Script, options: &Options) -> Result<Prepared, PrepareError> {
+/// Runs a script as it is written. Returns it with the settings and the profile of the options in its text, and options
+/// without them, so that an attempt needs no flags to be repeated.
+pub fn prepare(script: &Script, options: &Options) -> Result<Prepared, PrepareError> {
     let first = Attempt::run_with_writes(script, options);
     if options.interrupt.signal().is_none() && !first.reports.is_empty() {
         return Err(PrepareError::Script(first.reports));

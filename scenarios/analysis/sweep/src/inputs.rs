@@ -60,13 +60,8 @@ pub fn changed<'a>(script: &Script, stored: &'a Versions) -> Option<&'a String> 
     stored.keys().find(|name| present.get(*name) != stored.get(*name))
 }
 
-/// Runs a script, and returns one digest of it and of the files that it reads.
-pub fn digest(script: &Script) -> String {
-    digest_with(script, &Copies::of(script, &[]))
-}
-
 /// One digest of a script and of these files.
-pub fn digest_with(script: &Script, copies: &Copies) -> String {
+pub fn digest(script: &Script, copies: &Copies) -> String {
     let mut whole = Sha256::new();
     whole.update(&script.text);
     for (name, file) in &copies.files {

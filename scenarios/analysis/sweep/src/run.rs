@@ -21,16 +21,6 @@ pub struct Task {
 
 /// Runs a task. `None` if the run was interrupted. Errors of the script come with their reports.
 pub fn run(
-    script: &Script,
-    options: impl FnOnce() -> Options,
-    interrupt: &Interrupt,
-    task: Task,
-) -> Option<(Record, Vec<Report>)> {
-    run_with(&UserFiles::real(), script, options, interrupt, task)
-}
-
-/// The same with these files.
-pub fn run_with(
     files: &UserFiles,
     script: &Script,
     options: impl FnOnce() -> Options,

@@ -12,7 +12,7 @@ use super::header::Header;
 use super::inputs::versions;
 use super::record::Record;
 use super::results::Log;
-use super::run::{Task, run_with};
+use super::run::{Task, run};
 
 /// Runs at the beginning of a sweep, one of which must be free of errors.
 const FIRST: usize = 5;
@@ -114,8 +114,7 @@ impl Work<'_> {
                 let Some(task) = self.tasks.get(place) else { break };
                 let read = InputRecord::default();
                 let files = UserFiles::real().recorded_in(&read);
-                let Some((record, reports)) = run_with(&files, self.script, || options(task), &self.interrupt, *task)
-                else {
+                let Some((record, reports)) = run(&files, self.script, || options(task), &self.interrupt, *task) else {
                     break;
                 };
                 let mut store = lock(&store);

@@ -41,12 +41,7 @@ impl Parsed {
     }
 
     /// Whether a value fits a setting, as far as the text of the script shows.
-    pub fn check_setting(&self, name: &str, value: &str) -> Result<(), String> {
-        self.diagnose_setting(name, value).map_err(|diagnostic| diagnostic.to_string())
-    }
-
-    /// As [`Parsed::check_setting`], with the hint apart from the message.
-    pub fn diagnose_setting(&self, name: &str, value: &str) -> Result<(), Diagnostic> {
+    pub fn check_setting(&self, name: &str, value: &str) -> Result<(), Diagnostic> {
         let problem = match self.names.defaults.get(name) {
             Some(default) => settings::value(name, value, default).err(),
             None if simulation::settings::is_name(name) => simulation::settings::check(name, value)

@@ -9,7 +9,7 @@ use sweep::copy::Copies;
 use sweep::inputs;
 use sweep::plan::tasks;
 use sweep::results::Results;
-use sweep::run::{Task, run_with};
+use sweep::run::{self, Task};
 
 use super::{ERROR, Prepared};
 use crate::cli::error::CommandError;
@@ -45,7 +45,7 @@ pub(super) fn check_results(prepared: &mut Prepared, results: &Results, all: &[T
     if first.header.sha256 != prepared.header.sha256 && prepared.profiles.paths().next().is_none() {
         // Older results have one digest for the script and its files. The sweep goes on with it if it still holds.
         let read = finished.or(all.first()).map(|task| inputs_of(prepared, task)).unwrap_or_default();
-        prepared.header.sha256 = inputs::digest_with(&prepared.script, &Copies::of_inputs(&prepared.script, &read));
+        prepared.header.sha256 = inputs::digest(&prepared.script, &Copies::of_inputs(&prepared.script, &read));
     } else if let Some(task) = finished.filter(|_| changed.is_none() && results.warnings.is_empty()) {
         // Only a run shows whether a new file counts, such as one in a folder that is applied. A damaged line
         // may have listed it.
@@ -67,6 +67,6 @@ pub(super) fn check_results(prepared: &mut Prepared, results: &Results, all: &[T
 fn inputs_of(prepared: &Prepared, task: &Task) -> Inputs {
     let record = InputRecord::default();
     let files = UserFiles::real().recorded_in(&record);
-    run_with(&files, &prepared.script, || prepared.options(task), &prepared.options.interrupt, *task);
+    run::run(&files, &prepared.script, || prepared.options(task), &prepared.options.interrupt, *task);
     record.inputs()
 }

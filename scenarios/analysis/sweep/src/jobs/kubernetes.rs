@@ -17,7 +17,6 @@ use super::programs::{Waited, refused, run, start, wait};
 use super::words::{self, quoted, shell};
 use super::{ClusterArgs, Handed, Job, Sweep, stopped, write};
 use crate::copy::{Copies, Secrets};
-use crate::inputs::digest_with;
 use crate::record::{Ending, Record};
 use simulation::number::counted;
 
@@ -66,7 +65,7 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     // Results of another version of the script or of its files stay apart on the volume.
     let mut results = format!("{RESULTS}/{}-{}", job.name, sweep.version);
     if !copies.files.is_empty() {
-        results += &digest_with(sweep.script, &copies)[..8];
+        results += &crate::inputs::digest(sweep.script, &copies)[..8];
     }
 
     let folder = Path::new(&job.folder).join(FOLDER);

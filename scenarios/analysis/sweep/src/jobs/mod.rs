@@ -156,13 +156,8 @@ impl ClusterArgs {
         usize::from(is_new && !self.dry_run)
     }
 
-    /// Writes the files for the engine and submits them. The error is a sentence.
-    pub fn submit(&self, sweep: &Sweep<'_>) -> Result<Handed, String> {
-        self.submit_jobs(sweep).map_err(|error| error.to_string())
-    }
-
-    /// [`ClusterArgs::submit`] with the hint as a value.
-    pub fn submit_jobs(&self, sweep: &Sweep<'_>) -> Result<Handed, Diagnostic> {
+    /// Writes the files for the engine and submits them.
+    pub fn submit(&self, sweep: &Sweep<'_>) -> Result<Handed, Diagnostic> {
         let typed = words::typed()?;
         let job = self.job(sweep, &typed)?;
         match self.on {
