@@ -1,12 +1,9 @@
-//! Writes a gallery of invented timelines and time series as SVG and PNG, for visual inspection.
+//! Writes a gallery of invented time series and heatmaps as SVG and PNG, for visual inspection.
 //!
 //! `cargo run -p wavetank-reports --example gallery -- DIRECTORY`
 
 #[path = "gallery/charts.rs"]
 mod charts;
-#[path = "gallery/models.rs"]
-mod models;
-
 #[path = "gallery/explanations.rs"]
 mod explanations;
 
@@ -14,7 +11,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use wavetank_reports::explanation::heatmap;
-use wavetank_reports::{ReportError, Theme, series, timeline, write_whole};
+use wavetank_reports::{Theme, series};
 
 fn main() -> ExitCode {
     let Some(directory) = std::env::args_os().nth(1).map(PathBuf::from) else {
@@ -30,23 +27,20 @@ fn main() -> ExitCode {
     }
 }
 
-fn write_all(directory: &std::path::Path) -> Result<(), ReportError> {
+fn write_all(directory: &std::path::Path) -> Result<(), Box<dyn std::error::Error>> {
+    std::fs::create_dir_all(directory)?;
     for (name, chart) in charts::all() {
         write_chart(directory, name, &chart, &Theme::light())?;
     }
     write_chart(directory, "series-leaders-dark", &charts::leaders(), &Theme::dark())?;
     write_chart(directory, "series-leaders-slide", &charts::leaders(), &Theme::light().with_width(1000))?;
-    for (name, model) in models::all() {
-        write_one(directory, name, &model, &Theme::light())?;
-    }
     for (name, why) in explanations::all() {
         for (theme, look) in [(Theme::light(), ""), (Theme::dark(), "-dark")] {
-            write_whole(directory.join(format!("{name}{look}.svg")), heatmap::svg(&why, &theme)?)?;
-            write_whole(directory.join(format!("{name}{look}.png")), heatmap::png(&why, &theme, 2.0)?)?;
+            std::fs::write(directory.join(format!("{name}{look}.svg")), heatmap::svg(&why, &theme)?)?;
+            std::fs::write(directory.join(format!("{name}{look}.png")), heatmap::png(&why, &theme, 2.0)?)?;
         }
     }
-    write_one(directory, "five-pods-dark", &models::five_pods(), &Theme::dark())?;
-    write_one(directory, "five-pods-slide", &models::five_pods(), &Theme::light().with_width(1100))
+    Ok(())
 }
 
 fn write_chart(
@@ -54,23 +48,10 @@ fn write_chart(
     name: &str,
     chart: &series::Chart,
     theme: &Theme,
-) -> Result<(), ReportError> {
+) -> Result<(), Box<dyn std::error::Error>> {
     let svg = series::svg(chart, theme)?;
     let png = series::png(chart, theme, 2.0)?;
     println!("{name}: SVG {} KB, PNG {} KB", svg.len() / 1000, png.len() / 1000);
-    write_whole(directory.join(format!("{name}.svg")), svg)?;
-    write_whole(directory.join(format!("{name}.png")), png)
-}
-
-fn write_one(
-    directory: &std::path::Path,
-    name: &str,
-    model: &wavetank_reports::Timeline,
-    theme: &Theme,
-) -> Result<(), ReportError> {
-    let svg = timeline::svg(model, theme)?;
-    let png = timeline::png(model, theme, 2.0)?;
-    println!("{name}: SVG {} KB, PNG {} KB", svg.len() / 1000, png.len() / 1000);
-    write_whole(directory.join(format!("{name}.svg")), svg)?;
-    write_whole(directory.join(format!("{name}.png")), png)
+    std::fs::write(directory.join(format!("{name}.svg")), svg)?;
+    Ok(std::fs::write(directory.join(format!("{name}.png")), png)?)
 }
