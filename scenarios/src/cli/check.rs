@@ -71,9 +71,9 @@ pub(super) struct CheckArgs {
     /// wavetank.toml]
     #[arg(value_name = "CLUSTER")]
     from: Vec<PathBuf>,
-    /// Seeds to run, such as 1..5 or 1,3-5,7. Each failure gets the worst verdict of all seeds [default: the seed in
-    /// wavetank.toml, or 1]
-    #[arg(long, value_name = "SEEDS", value_parser = asking::seeds)]
+    /// Seeds to run, such as 1..5 or 1,3-5,7; a single number N means 1..N. Each failure gets the worst verdict of all
+    /// seeds [default: the seed in wavetank.toml, or 1]
+    #[arg(long, value_name = "SEEDS", value_parser = asking::seeds_or_count)]
     seeds: Option<SeedList>,
     /// Run a single seed
     #[arg(long, value_name = "N", conflicts_with = "seeds")]
@@ -229,7 +229,7 @@ impl CheckArgs {
         let namespace = self.namespace.as_deref();
         let patch_file =
             self.patch.as_deref().map(|path| PatchFile::read(path, &cluster.nodes, namespace)).transpose()?;
-        let node_steps = String::from_iter(patch_file.iter().map(|file| file.node_steps.as_str()));
+        let node_steps = patch_file.as_ref().map(|file| file.node_steps.clone()).unwrap_or_default();
         proposal.patches.extend(patch_file.into_iter().flat_map(|file| file.patches));
 
         let (change, mut assumed) = cluster.prepare_and_fit(proposal);

@@ -113,7 +113,7 @@ impl Asked<'_> {
         request.description.subtitle = Some(answer.write_verdict(gauge));
         let runs = [request.read(&proof.with, "the run")?, request.read(&proof.without, &proof.name)?];
         let figure = request.draw(&runs, theme)?;
-        let mut rows = figure.description.rows.unwrap_or_else(Vec::new);
+        let mut rows = figure.description.rows.unwrap_or_default();
         if !proof.is_about_command || rows.iter().any(|rows| rows.row == COMMANDS) {
             return Ok(Some(figure.scene));
         }
