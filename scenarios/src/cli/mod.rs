@@ -168,11 +168,6 @@ const CRASHED: u8 = panics::EXIT_CODE;
 /// With `--strict`: a run relied on something that is not simulated.
 const ASSUMED: u8 = 5;
 
-/// The names of all commands, for the test that tries each.
-pub fn command_names() -> Vec<String> {
-    Cli::command().get_subcommands().map(|command| command.get_name().to_owned()).collect()
-}
-
 /// Runs the program with the arguments of the process.
 pub fn main() -> ExitCode {
     let read = InputRecord::start_command();

@@ -234,10 +234,10 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
         grid.push(Setting { name: SCHEDULER.to_owned(), values });
     }
     let grid = Grid(grid);
-    if grid.len() > MAX_CONFIGURATIONS {
+    if grid.count() > MAX_CONFIGURATIONS {
         return Err(CommandError::user(format!(
             "{} combinations of settings are more than the limit of {MAX_CONFIGURATIONS}",
-            grid.len()
+            grid.count()
         )));
     }
     let seeds = match (&args.seeds, args.common.seed()) {
@@ -245,7 +245,7 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
         (None, Some(seed)) => seed.into(),
         (None, None) => Seeds::parse(SEEDS)?,
     };
-    let runs = grid.len().saturating_mul(seeds.as_slice().len());
+    let runs = grid.count().saturating_mul(seeds.as_slice().len());
     if runs > MAX_RUNS {
         return Err(CommandError::user(format!(
             "{runs} runs are more than the limit of {MAX_RUNS}; use fewer seeds or values"
@@ -424,7 +424,6 @@ fn hand_over(
     let handed = args.cluster.submit(&Sweep {
         script: &prepared.script,
         files: [&args.script].into_iter().chain(&args.scheduler).cloned().chain(prepared.profiles.paths()).collect(),
-        values: prepared.header.grid.0.iter().flat_map(|setting| &setting.values).map(String::as_str).collect(),
         trial: &trial,
         folder: &prepared.folder,
         version: prepared.header.version_of_runs(),

@@ -50,7 +50,7 @@ type Files = BTreeMap<String, Vec<u8>>;
 
 #[test]
 fn no_command_is_left_out() {
-    let known = wavetank::cli::command_names();
+    let known = Folder::new("command-names").command_names();
     let tried = LINES.iter().filter_map(|line| line.rsplit("WAVETANK ").next()?.split(' ').next().map(str::to_owned));
     assert_eq!(BTreeSet::from_iter(tried), BTreeSet::from_iter(known), "add the new command to LINES");
 }

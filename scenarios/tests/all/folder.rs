@@ -67,6 +67,14 @@ impl Folder {
         found
     }
 
+    /// The names of all commands, as the help lists them.
+    pub fn command_names(&self) -> Vec<String> {
+        let help = self.run("help --all").ends(0).stdout;
+        let (list, _) = help.split_once("\nExamples:").expect("the help has examples");
+        let rows = list.lines().filter_map(|line| line.strip_prefix("  ")?.split_once(' '));
+        rows.map(|(name, _)| name.to_owned()).collect()
+    }
+
     /// Runs the program in this folder with the arguments in `line`, separated by blanks.
     pub fn run(&self, line: &str) -> Outcome {
         self.run_words(&line.split_whitespace().collect::<Vec<_>>())

@@ -17,7 +17,7 @@ fn the_first_screen_fits_forty_lines_and_names_the_next_step() {
 #[test]
 fn the_short_help_of_a_command_has_few_options_and_an_example() {
     let folder = Folder::new("short-help");
-    for command in wavetank::cli::command_names().iter().filter(|command| *command != "manual") {
+    for command in folder.command_names().iter().filter(|command| *command != "manual") {
         let example = format!("Examples:\n  wavetank {command}");
         let help = folder.run(&format!("{command} -h")).ends(0).says(&example);
         let help = help.says(&format!("`wavetank {command} --help` shows all options")).stdout;

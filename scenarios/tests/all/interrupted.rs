@@ -41,8 +41,8 @@ fn with_cluster<T: Send>(runs: usize, ask: impl FnOnce(Cluster) -> T + Send) -> 
 
 #[test]
 fn an_answer_has_the_seeds_that_were_done() {
-    let answer = with_cluster(1, |cluster| {
-        let asked = cluster.read(&["drain", "1", "of", "workers"]).unwrap();
+    let answer = with_cluster(1, |mut cluster| {
+        let asked = cluster.read_and_fit(&["drain", "1", "of", "workers"]).unwrap();
         Answer::of(&asked, &cluster.start(&[1, 2, 3], &[]).unwrap(), &*cluster.progress).unwrap()
     });
     assert_eq!(answer.by_seed.len(), 1);

@@ -2,9 +2,8 @@
 
 use command_line::Shell;
 use serde_json::Value;
-use simulation::session::Signal;
 
-use super::host::Host;
+use super::host::{Host, Signal};
 
 const SECOND: u64 = 1_000_000_000;
 /// Interval between the recorder's health checks. [ns]
@@ -167,7 +166,7 @@ fn running(host: &Host, number: u8) -> bool {
 /// Stops members one after the other, and waits until each has stopped.
 fn stop(host: &mut Host, numbers: &[u8], signal: Signal) {
     for number in numbers {
-        host.session.stop_etcd(*number, signal);
+        host.stop_etcd(*number, signal);
         for _ in 0..TIMEOUT / (SECOND / 100) {
             host.pass(SECOND / 100);
             if !running(host, *number) {

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use command_line::{Invocation, Machine, Output, Shell};
 use etcdctl::Tool;
 use simulation::session::{ProcessId, Session, Stream};
-use wavetank_engine::etcd::{AutoCompaction, Formation};
+use wavetank_engine::etcd::{AutoCompaction, EtcdEvent, Formation};
 use wavetank_engine::kernel::Duration;
 use wavetank_engine::profiles;
 use wavetank_engine::setup::Setup;
@@ -13,6 +13,14 @@ use wavetank_engine::setup::Setup;
 pub struct Host {
     pub session: Session,
     jobs: Vec<Job>,
+}
+
+/// How a member's process is stopped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Signal {
+    /// SIGTERM: a leader transfers its leadership first.
+    Terminate,
+    Kill,
 }
 
 /// A program in the background.
@@ -79,6 +87,14 @@ impl Host {
         let began = self.session.now();
         let output = shell.run(line, self);
         (output, (self.session.now() - began) as f64 / SECOND as f64)
+    }
+
+    pub fn stop_etcd(&mut self, member: u8, signal: Signal) {
+        let event = match signal {
+            Signal::Terminate => EtcdEvent::Stopped,
+            Signal::Kill => EtcdEvent::Killed,
+        };
+        self.session.world_mut().etcd_event(member, event);
     }
 
     /// Advances virtual time. [ns]

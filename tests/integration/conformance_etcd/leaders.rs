@@ -7,9 +7,8 @@
 
 use command_line::{Output, Shell};
 use serde_json::Value;
-use simulation::session::Signal;
 
-use super::host::{Host, setup};
+use super::host::{Host, Signal, setup};
 use super::{Score, text};
 
 /// Number of simulated runs.
@@ -124,7 +123,7 @@ fn survivors(leader: u8) -> String {
 fn killed(seed: u64) -> Killed {
     let (mut host, leader) = cluster(seed);
     let began = host.session.now();
-    host.session.stop_etcd(leader, Signal::Kill);
+    host.stop_etcd(leader, Signal::Kill);
     let mut errors = Vec::new();
     loop {
         let output = put(&mut host, &survivors(leader));
@@ -148,7 +147,7 @@ fn killed(seed: u64) -> Killed {
 fn elected(seed: u64, signal: Signal) -> Elected {
     let (mut host, leader) = cluster(seed);
     let began = host.session.now();
-    host.session.stop_etcd(leader, signal);
+    host.stop_etcd(leader, signal);
     let since = |host: &Host| (host.session.now() - began) as f64 / SECOND;
     while host.session.world().etcd()[usize::from(leader)].running() {
         host.pass(POLL);

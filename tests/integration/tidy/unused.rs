@@ -10,10 +10,19 @@ use super::{File, assert_none, sources};
 /// Users call the `pub` items of these folders: see docs/guides/rust-tests.md.
 const API: [&str; 2] = ["scenarios/run/cluster/src/", "reports/src/reading/account/"];
 
+/// What only the tests of another package use, because the program has no short way to it.
+const FOR_TESTS: [&str; 3] = [
+    // The recordings of etcd are replayed without a cluster's terminal, on the files of etcdctl's own machine.
+    "Session::machine_mut",
+    "Session::copy_file",
+    // It halves the time of the check of 200 seeds.
+    "run_without_outcomes_only",
+];
+
 #[test]
 fn every_pub_item_is_used() {
     let product = sources().iter().filter(|file| !file.name.starts_with("tests/") && file.module_file().is_some());
-    let found = unused(product).into_iter();
+    let found = unused(product).into_iter().filter(|(_, name)| !FOR_TESTS.contains(&name.as_str()));
     let advice = "is not used outside of tests; delete it, or move it to the tests";
     assert_none(&found.map(|(file, name)| format!("{file}: `{name}` {advice}")).collect::<Vec<_>>());
 }

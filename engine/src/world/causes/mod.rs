@@ -329,7 +329,7 @@ impl<'a> Recorder<'a> {
         self.causes.spec_changes.remember(id, note);
         self.causes.remember_proxy(id, note);
         match (&note.what, note.by, &note.object) {
-            // `stop_etcd` ends a member without a record of its process.
+            // `World::etcd_event` ends a member without a record of its process.
             (What::Etcd(EtcdNote::Stopped), Agent::Etcd(member), _) => {
                 self.causes.ends.insert(Process::Etcd(member), id);
             }

@@ -2,14 +2,14 @@
 //!
 //! They are those that its runs have read, and keep their places relative to the script, also above its folder.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
 use artifacts::relative;
 pub use inputs::files::{Copied, Secrets};
-use inputs::files::{InputRecord, Inputs, Refusal, UserFiles, common_folder, copies};
-use script::{Options, PAGE_HORIZON, Script, Unwatched};
+use inputs::files::{Inputs, Refusal, UserFiles, common_folder, copies};
+use script::Script;
 
 /// The files that a script has read, as they may be passed on.
 #[derive(Clone, Debug, Default)]
@@ -38,15 +38,6 @@ impl fmt::Display for CopyError {
 impl std::error::Error for CopyError {}
 
 impl Copies {
-    /// Runs a script, and copies the files that it reads. Those of `more` that are files in its folder are added.
-    pub fn of(script: &Script, more: &[&str]) -> Copies {
-        let record = InputRecord::default();
-        let files = UserFiles::real().recorded_in(&record);
-        script::run_with(&files, script, &Options { until: PAGE_HORIZON, ..Options::default() }, Box::new(Unwatched));
-        more.iter().for_each(|name| drop(files.folder(&script.folder).bytes(name)));
-        Copies::of_inputs(script, &record.inputs())
-    }
-
     /// Copies what runs of a script have read.
     pub fn of_inputs(script: &Script, inputs: &Inputs) -> Copies {
         let files = UserFiles::real().of_script(&script.folder, script.is_page());
@@ -81,18 +72,21 @@ impl Copies {
     }
 }
 
-/// The paths of the files that a script with this text reads when it runs in `folder`.
-pub fn named_files(folder: &Path, text: &str) -> BTreeSet<String> {
-    let name = if text.contains("```") { "page.md" } else { "script.rhai" };
-    let script = Script { name: name.to_owned(), folder: folder.to_owned(), text: text.to_owned() };
-    Copies::of(&script, &[]).files.into_keys().collect()
-}
-
 #[cfg(test)]
 mod tests {
     use std::fs;
 
+    use inputs::files::InputRecord;
+    use script::{Options, PAGE_HORIZON, Unwatched};
+
     use super::*;
+
+    fn run_and_copy(script: &Script) -> Copies {
+        let record = InputRecord::default();
+        let files = UserFiles::real().recorded_in(&record);
+        script::run_with(&files, script, &Options { until: PAGE_HORIZON, ..Options::default() }, Box::new(Unwatched));
+        Copies::of_inputs(script, &record.inputs())
+    }
 
     #[test]
     fn a_saved_cluster_is_recognised_however_the_script_names_it() {
@@ -125,7 +119,7 @@ mod tests {
             ("cluster(); shell(\"cp o*.yaml /tmp\");", "own.yaml Kept"),
         ] {
             let script = Script { name: "a.rhai".into(), folder: folder.path().into(), text: text.into() };
-            let copies = Copies::of(&script, &[]);
+            let copies = run_and_copy(&script);
             let files = copies.files.iter().map(|(name, file)| format!("{name} {:?}", file.secrets));
             let found: Vec<String> =
                 files.chain(copies.problems.iter().map(|it| format!("{} refused", it.name))).collect();

@@ -26,12 +26,8 @@ pub type Settings = BTreeMap<String, String>;
 
 impl Grid {
     /// Number of configurations.
-    pub fn len(&self) -> usize {
+    pub fn count(&self) -> usize {
         self.0.iter().fold(1, |count, setting| count.saturating_mul(setting.values.len()))
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.len() == 0
     }
 
     /// The values of a configuration, in the order of the settings. The last setting changes fastest.
@@ -102,9 +98,9 @@ mod tests {
     #[test]
     fn configurations_are_all_combinations() {
         let grid = Grid(vec![setting("a=1,2"), setting("b=x"), setting("scheduler=p,q,r")]);
-        let all: Vec<String> = (0..grid.len()).map(|number| grid.values(number).concat()).collect();
+        let all: Vec<String> = (0..grid.count()).map(|number| grid.values(number).concat()).collect();
         assert_eq!(all, ["1xp", "1xq", "1xr", "2xp", "2xq", "2xr"]);
         assert_eq!(grid.settings(4)["scheduler"], "q");
-        assert_eq!((Grid::default().len(), Grid::default().values(0).len()), (1, 0));
+        assert_eq!((Grid::default().count(), Grid::default().values(0).len()), (1, 0));
     }
 }

@@ -71,7 +71,7 @@ pub fn tasks(grid: &Grid, seeds: &Seeds, shard: Option<Shard>) -> Vec<Task> {
     let each = seeds
         .as_slice()
         .iter()
-        .flat_map(|seed| (0..grid.len()).map(|configuration| Task { configuration, seed: *seed, attempt: 0 }));
+        .flat_map(|seed| (0..grid.count()).map(|configuration| Task { configuration, seed: *seed, attempt: 0 }));
     let mine = each.enumerate().filter(|(position, _)| shard.is_none_or(|shard| shard.has(*position)));
     mine.map(|(_, task)| task).collect()
 }
@@ -95,7 +95,7 @@ impl Plan {
             for text in texts {
                 seeds.extend(Seeds::parse(text)?.as_slice());
             }
-            for number in 0..grid.len() {
+            for number in 0..grid.count() {
                 let settings = grid.settings(number);
                 let place = *places.entry(settings.clone()).or_insert(plan.configurations.len());
                 match plan.configurations.get_mut(place) {

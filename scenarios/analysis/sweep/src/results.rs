@@ -197,7 +197,7 @@ impl Results {
     pub fn finder<'a>(&'a self, grid: &Grid) -> impl Fn(usize, u64) -> Option<&'a Found> + use<'a> {
         let known: BTreeMap<&Settings, usize> = self.configurations.iter().zip(0..).collect();
         let place = |number| known.get(&grid.settings(number)).copied();
-        let places: Vec<Option<usize>> = (0..grid.len()).map(place).collect();
+        let places: Vec<Option<usize>> = (0..grid.count()).map(place).collect();
         move |configuration, seed| self.runs.get(&(places[configuration]?, seed))
     }
 
@@ -222,7 +222,7 @@ impl Results {
                     continue;
                 }
                 match serde_json::from_slice::<Record>(&line) {
-                    Ok(record) if record.configuration < source.header.grid.len() => {
+                    Ok(record) if record.configuration < source.header.grid.count() => {
                         take((place, number), &line, record);
                     }
                     _ => warnings.push(format!(
@@ -242,7 +242,7 @@ fn places(grid: &Grid, known: &mut BTreeMap<Settings, usize>) -> Arc<[usize]> {
         let next = known.len();
         *known.entry(grid.settings(number)).or_insert(next)
     };
-    (0..grid.len()).map(place).collect()
+    (0..grid.count()).map(place).collect()
 }
 
 /// Deletes the results files of a folder, and nothing else.

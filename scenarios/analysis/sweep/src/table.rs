@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 
 use script::Figure;
-use simulation::session::Nanos;
 use wavetank_engine::kernel::sort::SharedSort;
 
 use super::assumed::Assumed;
@@ -37,8 +36,6 @@ pub struct Configuration {
 pub struct Row {
     pub seed: u64,
     pub end: Ending,
-    /// Virtual time at the end. [ns]
-    pub at: Nanos,
     /// A value for each column.
     pub values: Vec<Option<Figure>>,
 }
@@ -83,7 +80,7 @@ impl Names {
 }
 
 /// A run before the columns are known.
-type Loose = (Ending, Nanos, Vec<(usize, Figure)>);
+type Loose = (Ending, Vec<(usize, Figure)>);
 
 impl Table {
     /// The results of the planned runs.
@@ -100,15 +97,15 @@ impl Table {
                 return;
             }
             bands[place].add(&record.lines, record.at);
-            let Record { seed, end, at, figures, assumptions, .. } = record;
+            let Record { seed, end, figures, assumptions, .. } = record;
             assumed.add((place, seed), assumptions);
             let figures = figures.iter().map(|figure| (names.number(figure), figure.value)).collect();
-            runs[place].insert(seed, (end, at, figures));
+            runs[place].insert(seed, (end, figures));
         })?;
         let order = order(&runs, &names.columns);
-        let row = |(seed, (end, at, figures)): (u64, Loose)| {
+        let row = |(seed, (end, figures)): (u64, Loose)| {
             let value = |number: &usize| figures.iter().find(|(other, _)| other == number).map(|(_, value)| *value);
-            Row { seed, end, at, values: order.iter().map(value).collect() }
+            Row { seed, end, values: order.iter().map(value).collect() }
         };
         let configurations = plan.configurations.iter().zip(runs).zip(bands).map(|((planned, runs), bands)| {
             let missing = planned.seeds.iter().filter(|seed| !runs.contains_key(seed)).copied().collect();
@@ -161,7 +158,7 @@ impl Table {
 fn order(runs: &[BTreeMap<u64, Loose>], columns: &[Column]) -> Vec<usize> {
     let mut order: Vec<usize> = Vec::new();
     let mut seen = vec![false; columns.len()];
-    for (number, _) in runs.iter().flat_map(BTreeMap::values).flat_map(|(.., figures)| figures) {
+    for (number, _) in runs.iter().flat_map(BTreeMap::values).flat_map(|(_, figures)| figures) {
         if !std::mem::replace(&mut seen[*number], true) {
             order.push(*number);
         }

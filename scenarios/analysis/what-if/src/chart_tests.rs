@@ -3,8 +3,8 @@
 use wavetank_reports::series::Chart;
 
 use crate::answer::Answer;
-use crate::cluster::{Quiet, Settings};
-use crate::remedy_tests::{ON_WEST, opened, words};
+use crate::cluster::Settings;
+use crate::remedy_tests::{ON_WEST, Quiet, opened, words};
 use crate::verdict_tests::{cluster, deployment};
 
 const SECOND: u64 = 1_000_000_000;

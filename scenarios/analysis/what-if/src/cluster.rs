@@ -25,7 +25,7 @@ use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
 
 use crate::derivation::Derivation;
 use crate::error::{AnswerError, QuestionError};
-pub use crate::fork::{Fork, Progress, Quiet, Ran};
+pub use crate::fork::{Fork, Progress, Ran};
 use crate::fork::{check_interrupt, contained, start};
 use crate::learned_ports::learn_ports;
 use crate::nodes::{Node, Nodes};
@@ -288,13 +288,15 @@ impl Cluster {
         self.derivation.as_ref().map_or(&self.saved, |it| &it.applied)
     }
 
-    pub fn read(&self, words: &[impl AsRef<str>]) -> Result<Asked, QuestionError> {
+    /// Reads a question, and leaves the cluster as it is.
+    #[cfg(test)]
+    pub(crate) fn read(&self, words: &[impl AsRef<str>]) -> Result<Asked, QuestionError> {
         let reader = ChangeReader { allows_missing_file: true, ..self.change_reader() };
         let reading = Reading::of(words, self.objects(), (&self.nodes, &self.provisioning), &reader)?;
         Ok(reading.finish(words, |proposal| self.prepare(proposal)))
     }
 
-    /// Like [`Cluster::read`], but also adapts the cluster to the manifests that the question applies.
+    /// Reads a question, and adapts the cluster to the manifests that it applies.
     pub fn read_and_fit(&mut self, words: &[impl AsRef<str>]) -> Result<Asked, QuestionError> {
         let reading = Reading::of(words, self.objects(), (&self.nodes, &self.provisioning), &self.change_reader())?;
         let mut asked = reading.finish(words, |proposal| self.prepare_and_fit(proposal));

@@ -41,11 +41,6 @@ pub trait Progress: Send + Sync {
     }
 }
 
-/// Shows no progress.
-pub struct Quiet;
-
-impl Progress for Quiet {}
-
 struct Watching(Arc<dyn Progress>);
 
 impl Watcher for Watching {

@@ -214,14 +214,6 @@ impl Patch {
         &self.0
     }
 
-    /// The changes as lines for a shell, each below a comment. Beyond `maximum` they are only counted.
-    pub fn commands(&self, maximum: usize) -> Vec<String> {
-        let changes = &self.0;
-        let lines = changes.iter().take(maximum).flat_map(|it| [Some(format!("# {}", it.description())), it.command()]);
-        let more = changes.len().checked_sub(maximum).filter(|more| *more > 0);
-        lines.flatten().chain(more.map(|more| format!("# and {}", counted(more, "more change")))).collect()
-    }
-
     /// Adds words to the change of an object, if it has one.
     pub(crate) fn note(&mut self, who: &Subject, note: &str) {
         self.0

@@ -9,11 +9,16 @@ use tempfile::TempDir;
 use verdict::{Level, Verdict};
 
 use crate::answer::Answer;
-use crate::cluster::{Cluster, Fork, Quiet, Settings};
+use crate::cluster::{Cluster, Fork, Progress, Settings};
 use crate::patch;
 use crate::remedy::Remedies;
 use crate::saved_cluster_tests::run_in;
 use crate::verdict_tests::{cluster, deployment, object, pod_spec, workload};
+
+/// Shows no progress.
+pub(crate) struct Quiet;
+
+impl Progress for Quiet {}
 
 pub(crate) fn opened(folder: &TempDir, settings: Settings) -> Cluster {
     let paths = [folder.path().join("saved.json")];

@@ -228,7 +228,7 @@ fn many_findings_fit_a_screen_and_scripts_get_the_verdict() {
     let run = run_in(tempfile::tempdir().expect("a folder").path(), script);
     let found = Verdict::of(&run.session.expect("a cluster")).expect("a verdict");
     let all = Verdicts::of(&[(1, Verdict::default()), (2, found)]);
-    let (shown, left_out) = text::main_findings(&all);
+    let (shown, left_out) = text::select_findings(&all, 16, 3);
     assert!(all.findings.len() > 20 && shown.lines().count() <= 16 && left_out == 0, "{shown}");
     assert!(shown.contains("(in 1 of 2 seeds, such as seed 2)") && shown.contains("likewise"), "{shown}");
     assert!(text::headline(&all).starts_with("Outage in 1 of 2 seeds: "));

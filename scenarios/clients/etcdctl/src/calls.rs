@@ -56,18 +56,6 @@ pub enum Keys {
     Prefix(Bytes),
 }
 
-impl Keys {
-    /// Whether `key` is in the range.
-    pub fn contains(&self, key: &[u8]) -> bool {
-        match self {
-            Keys::One(only) => key == only.as_slice(),
-            Keys::Span { from, to } => key >= from.as_slice() && key < to.as_slice(),
-            Keys::From(from) => key >= from.as_slice(),
-            Keys::Prefix(prefix) => key.starts_with(prefix),
-        }
-    }
-}
-
 /// The field by which a range is sorted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SortTarget {

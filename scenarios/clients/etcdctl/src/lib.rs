@@ -1,7 +1,9 @@
 //! etcdctl and etcdutl, the command-line tools of etcd.
 //!
-//! As with kubectl, a process is a straight-line program: [`run`] executes it from the start with the answers recorded
-//! so far, and stops at the first call that has none; [`::replay::converse`] continues with each answer as it arrives.
+//! As with kubectl, a process is a straight-line program: [`::replay::run`] executes it from the start with the answers
+//! recorded so far, and stops at the first call that has none; [`::replay::converse`] continues with each answer as it
+//! arrives.
+//!
 //! A process is therefore plain data and can be forked together with the simulated cluster. It waits for [`Call`]s:
 //! requests to etcd members in etcd's own terms (keys and values are bytes), sleeps, and operations on files
 //! (snapshots, data directories), which the host stores. This crate does not depend on the engine.
@@ -113,7 +115,8 @@ pub enum Loop {
 
 /// Runs the process with the recorded answers, up to its first unanswered call or its end. `watch` and `lease
 /// keep-alive` end only when the host stops running them.
-pub fn run(process: &Process) -> Run {
+#[cfg(test)]
+fn run(process: &Process) -> Run {
     ::replay::run(process, execute)
 }
 

@@ -1,10 +1,10 @@
 //! kubectl, the command-line tool of Kubernetes.
 //!
-//! A kubectl process is a straight-line program: [`run`] executes it from the start with the answers recorded so far,
-//! and stops at the first call that has none. A process is therefore plain data (arguments, standard input, answers)
-//! and can be forked together with the simulated cluster. [`::replay::converse`] executes it once and continues with
-//! each answer as it arrives. Calls go to the API server over the simulated network. From the engine's objects kubectl
-//! uses only the table of merge keys, which the real one gets from the server, and random names.
+//! A kubectl process is a straight-line program: [`::replay::run`] executes it from the start with the answers recorded
+//! so far, and stops at the first call that has none. A process is therefore plain data (arguments, standard input,
+//! answers) and can be forked together with the simulated cluster. [`::replay::converse`] executes it once and
+//! continues with each answer as it arrives. Calls go to the API server over the simulated network. From the engine's
+//! objects kubectl uses only the table of merge keys, which the real one gets from the server, and random names.
 //!
 //! The modules, from the bottom up:
 //!
@@ -114,7 +114,7 @@ pub use go_template::Template as GoTemplate;
 pub use information::KUSTOMIZE;
 pub use kubeconfig::Kubeconfigs;
 pub use kustomize::{
-    FROM_HELM, KUSTOMIZATIONS, KustomizeError, Kustomized, is_remote_resource, kustomized, kustomized_with_origins,
+    FROM_HELM, KUSTOMIZATIONS, KustomizeError, Kustomized, is_remote_resource, kustomized_with_origins,
     remove_quoted_yaml,
 };
 pub use patch::three_way;
@@ -256,7 +256,8 @@ pub struct LogStream {
 }
 
 /// Runs the process with the recorded answers, up to its first unanswered call or its end.
-pub fn run(process: &Process, files: &dyn Files) -> Run {
+#[cfg(test)]
+fn run(process: &Process, files: &dyn Files) -> Run {
     ::replay::run(process, |replay| execute(replay, files, EvictionOrder::Fixed))
 }
 

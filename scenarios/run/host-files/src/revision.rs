@@ -68,8 +68,6 @@ pub enum RevisionError {
         why: String,
     },
     Unknown(String),
-    /// It is never returned: only a file that is read must be in a partial clone.
-    Partial(String),
     #[error(transparent)]
     Git(#[from] ProgramError),
 }
@@ -84,7 +82,6 @@ impl RevisionError {
                 Diagnostic::new(format!("{name}: no such file or directory, and git knows no such revision"))
                     .with_hint("a clone in CI often has only one commit; fetch the base branch with its history")
             }
-            RevisionError::Partial(name) => Diagnostic::new(format!("the clone does not have all files of {name}")),
             RevisionError::Git(error) => error.diagnostic(),
         }
     }

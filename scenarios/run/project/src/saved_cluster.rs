@@ -16,7 +16,7 @@ use crate::settings::{KUBELET, MAX_PODS};
 use import::Saved;
 pub use import::derive::{Inert, Prepared};
 pub(crate) use inputs::render::sources::read_in;
-pub use inputs::render::sources::{is_standard_input, read_change, read_named, unbuilt_in_script};
+pub use inputs::render::sources::{is_standard_input, read_named, unbuilt_in_script};
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use objects::volume_limits;
 use protocol::machines::NodeDevices;

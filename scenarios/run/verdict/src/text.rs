@@ -14,12 +14,8 @@ use crate::{
     AssumedWait, Effect, Finding, FindingName, Importance, Level, LostRequests, Needed, NeededBy, Reason, Subject,
 };
 
-/// The most lines that findings may take, so that the whole answer fits a screen.
-const LINES: usize = 16;
 /// Up to this many findings are listed one by one. With more, similar findings are grouped.
 const UNGROUPED: usize = 4;
-/// The most entries in each list below the findings: not judged, accepted, notes and warnings.
-const ASIDES: usize = 3;
 /// Width of the column with the level.
 const INDENT: usize = 10;
 /// Follows the level in a headline if [`is_outage_of_worst_case`] is true of the finding.
@@ -105,13 +101,9 @@ pub fn every_finding(all: &Verdicts) -> String {
     [findings, short_before(all, true), asides(all, usize::MAX)].concat()
 }
 
-/// Lists as many findings as fit a screen. Findings with the same effect and kinds of reasons are grouped, and the
-/// worst group of each level always appears. Also returns the number of findings that were left out.
-pub fn main_findings(all: &Verdicts) -> (String, usize) {
-    select_findings(all, LINES, ASIDES)
-}
-
-/// Like [`main_findings`], with `max_lines` lines of findings and `max_asides` entries in each list below them.
+/// Lists as many findings as fit `max_lines`, and `max_asides` entries in each list below them. Findings with the same
+/// effect and kinds of reasons are grouped, and the worst group of each level always appears. Also returns the number
+/// of findings that were left out.
 pub fn select_findings(all: &Verdicts, max_lines: usize, max_asides: usize) -> (String, usize) {
     let mut groups: Vec<Vec<&Recurring>> = Vec::new();
     for one in &all.findings {

@@ -29,7 +29,7 @@ pub(super) fn read_inputs(prepared: &Prepared, open: &[Task]) {
     trials.retain(|task| {
         let known = seen.len();
         seen.extend(grid.names().zip(grid.values(task.configuration)));
-        task.configuration != first.configuration && (grid.len() <= MAX_CONFIGURATIONS || seen.len() > known)
+        task.configuration != first.configuration && (grid.count() <= MAX_CONFIGURATIONS || seen.len() > known)
     });
     trials.par_iter().for_each(|task| drop(inputs_of(prepared, task)));
 }

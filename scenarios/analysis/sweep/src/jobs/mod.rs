@@ -72,8 +72,6 @@ pub struct Sweep<'a> {
     pub script: &'a Script,
     /// The files that the command line names, the script first.
     pub files: Vec<PathBuf>,
-    /// The values of all settings.
-    pub values: Vec<&'a str>,
     /// Makes the first run of the sweep with a script, and stores nothing. `None` if it is interrupted.
     pub trial: &'a dyn Fn(&Script) -> Option<Record>,
     /// Folder of the results.

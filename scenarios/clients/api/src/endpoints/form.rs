@@ -52,12 +52,8 @@ impl MetaVersion {
 }
 
 impl Form {
-    /// The first form in an `Accept` header that the server has.
-    pub fn of(accept: &str, include: &str) -> Form {
-        Form::with_version(accept, include).0
-    }
-
-    /// The same, and the version of `meta.k8s.io` in which it is wanted.
+    /// The first form in an `Accept` header that the server has, and the version of `meta.k8s.io` in which it is
+    /// wanted.
     pub(super) fn with_version(accept: &str, include: &str) -> (Form, MetaVersion) {
         let object = match include {
             "None" => Object::None,
@@ -232,7 +228,7 @@ mod tests {
     #[test]
     fn the_first_known_form_counts() {
         let table = Form::Table { object: Object::Metadata };
-        let of = |accept: &str| Form::of(accept, "");
+        let of = |accept: &str| Form::with_version(accept, "").0;
         assert_eq!(of("application/json;as=Table;v=v1;g=meta.k8s.io,application/json"), table);
         assert_eq!(of("application/json;as=Table;v=v2;g=meta.k8s.io, application/json"), Form::Whole);
         assert_eq!(

@@ -4,6 +4,18 @@ use std::collections::BTreeMap;
 
 use crate::*;
 
+impl Keys {
+    /// Whether `key` is in the range.
+    pub(crate) fn contains(&self, key: &[u8]) -> bool {
+        match self {
+            Keys::One(only) => key == only.as_slice(),
+            Keys::Span { from, to } => key >= from.as_slice() && key < to.as_slice(),
+            Keys::From(from) => key >= from.as_slice(),
+            Keys::Prefix(prefix) => key.starts_with(prefix),
+        }
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Store {
     /// All changes: revision, key, and the new state of the key; `None` for a delete.

@@ -8,7 +8,7 @@ use std::process::Command;
 use kernel::random::{Rng, Seed};
 use serde_json::Value;
 
-use super::kustomized;
+use super::{Build, Reach};
 use crate::{Files, MISSING};
 
 const SEEDS: u64 = 500;
@@ -80,6 +80,12 @@ impl Files for Folder {
 
 fn shown(built: &Result<Vec<Value>, String>) -> String {
     built.as_ref().map_or_else(|why| format!("{why}\n"), |objects| objects.iter().map(api::yaml_text).collect())
+}
+
+/// The objects that the simulated `kubectl kustomize` prints for a folder, or its message.
+fn kustomized(files: &dyn Files, folder: &str) -> Result<Vec<Value>, String> {
+    let built = Build::new(files, Reach::OwnFolder).all(folder).map_err(|failure| failure.text())?;
+    Ok(built.into_iter().map(|item| item.object).collect())
 }
 
 #[test]

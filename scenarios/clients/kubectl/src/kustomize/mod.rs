@@ -192,16 +192,8 @@ fn build_with(session: &mut Session, folder: &str, reach: Reach) -> Result<Vec<V
     Ok(built.into_iter().map(|item| item.object).collect())
 }
 
-/// The objects that `kubectl kustomize` prints for a folder.
-///
-/// # Errors
-/// The message of kubectl.
-pub fn kustomized(files: &dyn Files, folder: &str) -> Result<Vec<Value>, String> {
-    let built = Build::new(files, Reach::OwnFolder).all(folder).map_err(|failure| failure.text())?;
-    Ok(built.into_iter().map(|item| item.object).collect())
-}
-
-/// The same with origins. `files` alone decides what may be read.
+/// The objects that `kubectl kustomize` prints for a folder, with their origins. `files` alone decides what may be
+/// read.
 pub fn kustomized_with_origins(files: &dyn Files, folder: &str) -> Result<Vec<Kustomized>, KustomizeError> {
     let built = Build::new(files, Reach::Anywhere).all(folder).map_err(|failure| KustomizeError {
         is_certain: matches!(failure, Failure::Unbuildable(_)),

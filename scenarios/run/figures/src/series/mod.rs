@@ -358,7 +358,8 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use simulation::session::{Overrides, Signal};
+    use simulation::session::Overrides;
+    use wavetank_engine::etcd::EtcdEvent;
 
     const S: Nanos = 1_000_000_000;
 
@@ -391,7 +392,7 @@ mod tests {
         let mut session = session(json!({"nodes": 1, "etcd": 3}));
         session.run_until(10 * S);
         let first = session.sampler().finished(session.world()).1[0].leader.unwrap();
-        session.stop_etcd(first, Signal::Kill);
+        session.world_mut().etcd_event(first, EtcdEvent::Killed);
         session.run_until(40 * S);
         let chart = chart(&session, "x").unwrap();
         let [band] = chart.bands.as_slice() else { panic!("{:?}", chart.bands) };

@@ -128,11 +128,6 @@ pub struct Unrendered {
 }
 
 impl Rendered {
-    pub fn origin(&self, kind: &str, namespace: &str, name: &str) -> Option<&Origin> {
-        let is_it = |object: &&Object| object.identity()[1..] == [kind, or(namespace, "default"), name];
-        self.objects.iter().rfind(is_it).map(|object| &object.origin)
-    }
-
     /// Whether any input is a saved cluster.
     pub fn has_saved_cluster(&self) -> bool {
         !self.unread.is_empty()

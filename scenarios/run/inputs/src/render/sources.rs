@@ -41,14 +41,6 @@ pub fn read_named(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String>
     rendered.whole().map_err(|error| error.to_string())
 }
 
-/// The same for the files of a change, which may have no objects.
-///
-/// # Errors
-/// Those of [`import::read_change`], and of rendering.
-pub fn read_change(files: &UserFiles, paths: &[PathBuf]) -> Result<Saved, String> {
-    for_import(Tree::named(files, paths), paths).map_err(|error| error.to_string())?.saved()
-}
-
 /// Reads a saved cluster from files and folders that a script names.
 pub fn read_in(folder: &Folder, names: &[&str]) -> Result<Saved, Diagnostic> {
     let rendered = locate(folder, names).and_then(|paths| for_import(Tree::of_script(folder), &paths));

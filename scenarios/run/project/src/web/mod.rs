@@ -35,11 +35,10 @@ pub struct Web {
 }
 
 pub enum Found {
-    /// `file` is below `folder`. One that the user has put there has no checksum.
+    /// A file below `folder`. One that the user has put there has no checksum.
     Saved {
         content: Vec<u8>,
         folder: PathBuf,
-        file: String,
         has_checksum: bool,
     },
     InRepository {

@@ -55,7 +55,7 @@ pub(super) fn read(folder: &Folder, place: &str) -> Result<Option<Found>, WebErr
             return Err(WebError::Changed(file));
         }
     }
-    Ok(Some(Found::Saved { content, folder: folder.path.clone(), has_checksum: checksum.is_some(), file }))
+    Ok(Some(Found::Saved { content, folder: folder.path.clone(), has_checksum: checksum.is_some() }))
 }
 
 #[cfg(test)]

@@ -75,7 +75,8 @@ pub const SHORTCUTS: [(&str, &[(&str, &str)]); 4] = [
 
 impl Object {
     /// Wraps an object listed under `resource` (plural or short name).
-    pub fn new(resource: &str, json: Value) -> Self {
+    #[cfg(test)]
+    pub(crate) fn new(resource: &str, json: Value) -> Self {
         let kind = json["kind"].as_str().unwrap_or_default().to_lowercase();
         let shape = match (kind.as_str(), resource) {
             ("pod", _) | ("", "pods" | "pod" | "po") => Shape::Pod,

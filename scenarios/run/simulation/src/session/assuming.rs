@@ -11,8 +11,7 @@ use wavetank_engine::objects::{Key, Kind, Uid, json};
 use wavetank_engine::process::Process;
 use wavetank_reports::account::Subject;
 
-use super::process::Program;
-use super::{ProcessId, Session};
+use super::Session;
 use crate::assumptions::Assumption;
 use crate::ignored::{self, Ignored};
 
@@ -58,14 +57,6 @@ impl Session {
         }
         all.extend(self.world.take_assumptions().into_iter().map(Assumption::from));
         all
-    }
-
-    /// Takes the fields that a process has written and that have no effect in the simulator.
-    pub fn take_ignored(&mut self, process: ProcessId) -> Vec<Ignored> {
-        match self.processes.get_mut(&process).map(|running| &mut running.program) {
-            Some(Program::Kubectl(kubectl)) => std::mem::take(&mut kubectl.ignored),
-            _ => Vec::new(),
-        }
     }
 
     /// In a saved cluster, notes the fields without effect of the pods that were made since its start. The others have

@@ -1,4 +1,4 @@
-//! etcd's administration: etcdctl and etcdutl, the virtual machine they run on, starting and stopping members, metrics.
+//! etcd's administration: etcdctl and etcdutl, the virtual machine they run on, starting members, metrics.
 
 use diagnostics::Diagnostic;
 use etcdctl::{FileCall, Tool};
@@ -12,14 +12,6 @@ use super::faults::DOWN;
 use super::machine::{self, Machine};
 use super::process::{Program, Wake};
 use super::{ProcessId, Session, unix};
-
-/// How a member's process is stopped.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Signal {
-    /// SIGTERM: a leader transfers its leadership first.
-    Terminate,
-    Kill,
-}
 
 impl Session {
     /// Starts etcdctl or etcdutl; `argv` comes without the program's name. Of `env` only `ETCDCTL_<FLAG>` counts.
@@ -62,15 +54,6 @@ impl Session {
     /// The number of the etcd member with this name. Of several that had the name, the last one.
     pub fn etcd_named(&self, name: &str) -> Option<u8> {
         self.world.etcd().iter().rev().find(|member| &**member.name() == name).map(|member| member.number())
-    }
-
-    /// Stops a member's process.
-    pub fn stop_etcd(&mut self, member: u8, signal: Signal) {
-        let event = match signal {
-            Signal::Terminate => EtcdEvent::Stopped,
-            Signal::Kill => EtcdEvent::Killed,
-        };
-        self.world.etcd_event(member, event);
     }
 
     /// Starts a member that `member add` has announced, on an empty data directory `NAME.etcd`, and returns its number.

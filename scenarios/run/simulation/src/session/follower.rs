@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use wavetank_engine::World;
-use wavetank_engine::kernel::Instant;
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::{Key, Kind, Name};
 use wavetank_reports::account::{Account, NodeState, Pods, Workload};
@@ -27,8 +26,6 @@ pub struct Follower {
     pub workloads: BTreeMap<(Kind, Key), Followed>,
     /// Signs of a failure, in order of time.
     pub signals: Vec<Signal>,
-    /// For one that is used without a session.
-    own: Option<Box<(Observer, Following)>>,
 }
 
 /// What was observed of a workload.
@@ -124,22 +121,8 @@ impl Following {
                     workloads.insert((kind, workload.subject.key()), followed);
                 }
             }
-            Arc::new(Follower { since: Some(since), workloads, signals: signals(&observer.account, since), own: None })
+            Arc::new(Follower { since: Some(since), workloads, signals: signals(&observer.account, since) })
         })
-    }
-}
-
-impl Follower {
-    fn update(&mut self, world: &World, zero: Instant) {
-        let mut own = self.own.take().unwrap_or_else(|| Box::new((Observer::new(world, zero), Following::default())));
-        let (observer, following) = &mut *own;
-        if following.since.is_none() {
-            following.begin(observer);
-        }
-
-        following.look(observer, world);
-        *self = following.follower(observer).clone();
-        self.own = Some(own);
     }
 }
 

@@ -98,7 +98,6 @@ use self::callers::Callers;
 pub use self::creation::{CommonStart, StartError};
 use self::dial::Job;
 pub use self::endings::Started;
-pub use self::etcd::Signal;
 use self::etcd_callers::EtcdCallers;
 use self::kubectl::Kubectl;
 use self::load::Load;

@@ -1,10 +1,9 @@
-//! What questions about a saved cluster need: one start for many runs, and figures about nodes and pods.
+//! What questions about a saved cluster need: one start for many runs, and the pods that are followed.
 
 use std::sync::Mutex;
 
 use serde_json::Value;
-use wavetank_engine::objects::quantity::Quantity;
-use wavetank_engine::objects::{Kind, Node, Pod};
+use wavetank_engine::objects::Pod;
 use wavetank_reports::account::Subject;
 
 use super::request_inputs::Planner;
@@ -64,26 +63,5 @@ impl Session {
     pub(super) fn pods_of_workload(&self, who: &Subject) -> impl Iterator<Item = &Pod> + use<'_> {
         let index = self.observer.owners.get_index_of(who);
         self.observer.pods_of(move |workload| Some(workload) == index).map(|(_, observed)| observed.pod())
-    }
-
-    /// Number of pods without a node.
-    pub fn waiting_pods(&self) -> usize {
-        let pods = self.world.objects(Kind::Pod);
-        let waits = |pod: &&Pod| pod.node.is_none() && !pod.status.phase.terminal() && !pod.meta.deleting();
-        pods.iter().filter_map(|object| object.as_pod()).filter(waits).count()
-    }
-
-    /// The node with the most CPU that takes usual pods.
-    pub fn largest_worker(&self) -> Option<String> {
-        let nodes = self.world.objects(Kind::Node);
-        let nodes = nodes.iter().filter_map(|object| object.as_node()).filter(|node| {
-            !node.taints.iter().any(|taint| matches!(&*taint.effect, "NoSchedule" | "NoExecute") && !node.unschedulable)
-        });
-        let size = |node: &&Node| {
-            let amount = |name: &str| node.status.allocatable.iter().find(|(key, _)| &**key == name);
-            let value = |name: &str| amount(name).and_then(|(_, text)| Quantity::parse(text).ok());
-            (value("cpu").map(|cpu| cpu.milli()), value("memory").map(|memory| memory.value()))
-        };
-        nodes.max_by_key(size).map(|node| node.meta.name.to_string())
     }
 }

@@ -129,17 +129,6 @@ impl Session {
         Some(format!("{what} a temporary file in {}: {why}; set TMPDIR to use another folder", folder.to_text()))
     }
 
-    /// Writes the trace since the script's time zero, one JSON object per line.
-    pub fn trace_jsonl(&self, out: &mut dyn io::Write) -> io::Result<()> {
-        self.write_trace(&self.trace_header(), out, |take| self.each_record_or_landmark(take))
-    }
-
-    /// The trace for comparisons: without the setting that shuffles ties, because that must not change anything.
-    pub fn comparable_trace(&self, out: &mut dyn io::Write) -> io::Result<()> {
-        let header = jsonl::Header { shuffle_ties: None, ..self.trace_header() };
-        self.write_trace(&header, out, |take| self.each_record(Wanted::All, take))
-    }
-
     pub fn trace_header(&self) -> jsonl::Header {
         let trace = self.world.trace();
         let empty = self.recording.is_empty() && trace.records().is_empty();
@@ -148,19 +137,15 @@ impl Session {
         jsonl::Header { end: Some(self.now()), last, pods: self.present.to_vec(), ..header }
     }
 
-    fn write_trace(
-        &self,
-        header: &jsonl::Header,
-        out: &mut dyn io::Write,
-        each: impl FnOnce(&mut dyn FnMut(&Record)) -> io::Result<()>,
-    ) -> io::Result<()> {
+    /// Writes the trace since the script's time zero, one JSON object per line.
+    pub fn trace_jsonl(&self, out: &mut dyn io::Write) -> io::Result<()> {
         if let Some(gap) = self.trace_gap() {
             return Err(io::Error::other(gap));
         }
-        writeln!(out, "{}", jsonl::header(header))?;
+        writeln!(out, "{}", jsonl::header(&self.trace_header()))?;
         let mut lines = jsonl::Lines::new(self.world.setup(), self.zero);
         let mut written = Ok(());
-        each(&mut |record| {
+        self.each_record_or_landmark(|record| {
             lines.add(record);
             if lines.text().len() >= PIECE && written.is_ok() {
                 written = out.write_all(lines.text().as_bytes());
