@@ -41,7 +41,7 @@ pub use runtime::container::{Container, Setup, Start};
 pub use runtime::neighbours::Neighbour;
 pub use runtime::notices::{Origin, ReportedNotice};
 pub use runtime::process::Disposition;
-pub use runtime::program::{Ended, Once, Program, Prompt, Step, Tool, Wait};
+pub use runtime::program::{Ended, Program, Prompt, Step, Tool, Wait};
 pub use runtime::spawn::Spawn;
 pub use runtime::system::{OpenOptions, System};
 pub use runtime::terminal::Reader;

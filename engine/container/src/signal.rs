@@ -18,13 +18,10 @@ impl Signal {
     pub const QUIT: Signal = Signal(3);
     pub const KILL: Signal = Signal(9);
     pub const USR1: Signal = Signal(10);
-    pub const USR2: Signal = Signal(12);
     pub const PIPE: Signal = Signal(13);
-    pub const ALRM: Signal = Signal(14);
     pub const TERM: Signal = Signal(15);
     pub const CHLD: Signal = Signal(17);
     pub const CONT: Signal = Signal(18);
-    pub const STOP: Signal = Signal(19);
     pub const TSTP: Signal = Signal(20);
     pub const WINCH: Signal = Signal(28);
 

@@ -223,6 +223,7 @@ impl ControllerManager {
     }
 
     /// Whether the process runs: it has started and has not lost its lease.
+    #[cfg(test)]
     pub fn running(&self) -> bool {
         self.election.is_some()
     }

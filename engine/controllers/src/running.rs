@@ -175,11 +175,6 @@ impl<C: Controller> Running<C> {
         Ok(())
     }
 
-    /// Whether it expects pods that it will never observe, because they were already being deleted when they arrived.
-    pub fn has_missed(&self, key: &Key) -> bool {
-        self.runtime.expectations.missed(key)
-    }
-
     /// The number of created pods that the cache doesn't show yet, and since when they are expected. `None` if there
     /// are none.
     pub fn expected(&self, key: &Key) -> Option<(usize, Instant)> {

@@ -397,7 +397,7 @@ fn an_idle_watch_gets_progress_on_the_tick_and_on_request() {
     cluster.ask(0, 10_600, Request::WatchCancel(watch));
     cluster.run(30_000);
     assert_eq!(cluster.bodies(watch).last(), Some(&&Ok(Reply::Watch(WatchReply::Canceled))));
-    assert!(cluster.queue.is_empty(), "no timer without a watch: {:?}", cluster.queue);
+    assert!(cluster.queue.next_at().is_none(), "no timer without a watch: {:?}", cluster.queue);
 }
 
 #[test]

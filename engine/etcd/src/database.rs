@@ -87,11 +87,6 @@ impl Database {
         self.busy_until
     }
 
-    /// Number of commits so far.
-    pub fn commits(&self) -> u64 {
-        self.commits
-    }
-
     /// Appends new records. They are committed with the next batch.
     pub fn write(&mut self, records: impl Iterator<Item = Record>, work: Work) {
         for Record { place, bytes } in records {

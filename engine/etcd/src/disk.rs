@@ -29,8 +29,6 @@ pub struct Disk {
     slowness: f64,
     /// Write duration per byte relative to the settings. [factor]
     narrowness: f64,
-    /// Share of the disk's time that other processes use. [0..1]
-    load: f64,
     /// No space left.
     full: bool,
     /// A write failed for lack of space.
@@ -48,7 +46,6 @@ impl Default for Disk {
             syncs: 0,
             slowness: 1.0,
             narrowness: 1.0,
-            load: 0.0,
             full: false,
             failed: false,
             owed: false,
@@ -66,7 +63,7 @@ impl Disk {
     /// Whether no fault affects it.
     #[inline]
     pub fn is_healthy(&self) -> bool {
-        (self.slowness, self.narrowness, self.load) == (1.0, 1.0, 0.0) && !(self.full || self.failed)
+        (self.slowness, self.narrowness) == (1.0, 1.0) && !(self.full || self.failed)
     }
 
     /// The duration of a write of `bytes` with its fsync that delays no other; `commit` as for [`start`](Self::start).
@@ -157,21 +154,17 @@ impl Disk {
         std::mem::take(&mut self.failed)
     }
 
-    /// Sets the share of the disk's time that other processes use (0 to 0.99). Operations take 1/(1 - share) as long.
-    pub fn occupy(&mut self, part: f64) {
-        self.load = part.clamp(0.0, 0.99);
-    }
-
     /// The duration of an operation that takes `sync` for fsyncs and `written` for bytes on a healthy disk.
     pub fn slowed(&self, sync: Duration, written: Duration) -> Duration {
-        if (self.slowness, self.narrowness, self.load) == (1.0, 1.0, 0.0) {
+        if (self.slowness, self.narrowness) == (1.0, 1.0) {
             return sync + written;
         }
         let ms = sync.as_millis_f64() * self.slowness + written.as_millis_f64() * self.narrowness;
-        Duration::from_millis_f64(ms / (1.0 - self.load))
+        Duration::from_millis_f64(ms)
     }
 
     /// Number of fsyncs started so far.
+    #[cfg(test)]
     pub fn syncs(&self) -> u64 {
         self.syncs
     }
@@ -199,8 +192,7 @@ mod tests {
         disk.slow_down(10.0);
         assert_eq!(disk.start(0, 0, AT_ONCE, Seed(1), &costs), Duration::from_millis(20));
         disk.abandon();
-        disk.occupy(0.5);
-        assert_eq!(disk.start(0, 0, AT_ONCE, Seed(1), &costs), Duration::from_millis(40));
+        assert!(!disk.is_busy());
     }
 
     #[test]

@@ -44,7 +44,7 @@ impl<V> Version<V> {
         (self.revision(), *sub)
     }
 
-    fn live(&self) -> Option<&Arc<KeyValue<V>>> {
+    pub(super) fn live(&self) -> Option<&Arc<KeyValue<V>>> {
         match self {
             Version::Put(kv, _) => Some(kv),
             Version::Tombstone(..) => None,
@@ -53,11 +53,6 @@ impl<V> Version<V> {
 }
 
 impl<V: Value> Version<V> {
-    /// Size of the key and, unless it is a tombstone, the value. [bytes]
-    pub fn size(&self, key: &str) -> u64 {
-        (key.len() + self.live().map_or(0, |kv| kv.value.size())) as u64
-    }
-
     /// Size of its record in the database, a `KeyValue` message. [bytes]
     pub fn record_size(&self, key: &str) -> u32 {
         record_size(key, self.live().map(|kv| &**kv))
@@ -116,20 +111,13 @@ impl<V> KeyIndex<V> {
         self.older.get_or_insert_default().push(std::mem::replace(&mut self.latest, version));
     }
 
-    /// Compacts at revision `at`: removes all versions before the newest one up to `at`, and that one too if it is a
-    /// tombstone from before `at`. Calls `forgotten` for each. Returns true if no version is left.
-    pub fn compact(&mut self, at: u64, forgotten: impl FnMut(&Version<V>)) -> bool {
-        let gone = self.forget(at, forgotten);
-        self.shrink();
-        gone
-    }
-
     /// Frees the room for older versions, if there are none.
     pub(super) fn shrink(&mut self) {
         self.older.take_if(|older| older.is_empty());
     }
 
-    /// As [`KeyIndex::compact`], but keeps the room.
+    /// Compacts at revision `at`: removes all versions before the newest one up to `at`, and that one too if it is a
+    /// tombstone from before `at`. Calls `forgotten` for each. Returns true if no version is left.
     pub(super) fn forget(&mut self, at: u64, mut forgotten: impl FnMut(&Version<V>)) -> bool {
         let dead = |version: &Version<V>| matches!(version, Version::Tombstone(revision, _) if *revision < at);
         let latest_is_settled = self.latest.revision() <= at;
@@ -196,7 +184,7 @@ mod tests {
     fn compaction_keeps_what_is_readable_at_its_revision_and_a_tombstone_of_that_very_revision() {
         let left = |at| {
             let mut index = example();
-            let gone = index.compact(at, |_| ());
+            let gone = index.forget(at, |_| ());
             (gone, index.all().map(Version::revision).collect::<Vec<_>>())
         };
         assert_eq!(left(2), (false, vec![2, 3, 4, 5]));

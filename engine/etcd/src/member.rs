@@ -262,6 +262,7 @@ impl<V: Value> Member<V> {
         &self.raft
     }
 
+    #[cfg(test)]
     pub fn wal(&self) -> &Wal<Arc<Command<V>>> {
         &self.wal
     }
@@ -274,10 +275,6 @@ impl<V: Value> Member<V> {
     /// Index of the last applied entry.
     pub fn applied_index(&self) -> u64 {
         self.applied
-    }
-
-    pub fn disk(&self) -> &Disk {
-        &self.disk
     }
 
     /// For injecting faults.

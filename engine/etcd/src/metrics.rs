@@ -160,14 +160,6 @@ impl Histogram {
         lower
     }
 
-    /// The observations since `earlier`, an earlier copy.
-    pub fn since(&self, earlier: &Histogram) -> Histogram {
-        let buckets = self.buckets.iter().zip(&earlier.buckets).map(|(now, then)| now - then).collect();
-        let sum = self.sum - earlier.sum;
-        let count = self.count - earlier.count;
-        Histogram { first: self.first, buckets, sum, count, spread: self.spread.since(&earlier.spread) }
-    }
-
     fn render(&self, name: &str, help: &str, text: &mut String) {
         head(name, help, "histogram", text);
         self.rows(name, "", text);

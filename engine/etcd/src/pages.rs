@@ -104,10 +104,6 @@ impl Pages {
         self.tail_touched = true;
     }
 
-    pub fn remove(&mut self, place: Place, bytes: u32) {
-        self.remove_all([(place, bytes)].into_iter());
-    }
-
     /// Removes records; one search serves those that follow each other in a leaf.
     pub(super) fn remove_all(&mut self, records: impl Iterator<Item = (Place, u32)>) {
         let mut records = records.peekable();
@@ -340,7 +336,7 @@ mod tests {
         fill(&mut pages, 2, 6_000, 1_024, 100);
         let full = pages.size();
         for revision in 2..5_002 {
-            pages.remove((revision, 0), 1_057);
+            pages.remove_all([((revision, 0), 1_057)].into_iter());
             if revision % 1_000 == 0 {
                 pages.commit();
             }

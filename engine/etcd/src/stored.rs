@@ -21,13 +21,6 @@ impl<V> Stored<V> {
         }
     }
 
-    pub fn into_object(self) -> Option<V> {
-        match self {
-            Stored::Object(object) => Some(object),
-            Stored::Bytes(_) => None,
-        }
-    }
-
     pub fn bytes(&self) -> Option<&[u8]> {
         match self {
             Stored::Object(_) => None,

@@ -35,6 +35,7 @@ impl<P: Payload> Wal<P> {
         self.base.index + self.entries.len() as u64
     }
 
+    #[cfg(test)]
     pub fn get(&self, index: u64) -> Option<&Entry<P>> {
         self.entries.get(index.checked_sub(self.base.index + 1)? as usize)
     }

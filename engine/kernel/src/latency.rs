@@ -23,13 +23,6 @@ pub enum Latency {
         /// Upper bound. [ms]
         high: f64,
     },
-    /// Normal, cut off at zero.
-    Normal {
-        /// Mean. [ms]
-        mean: f64,
-        /// Standard deviation. [ms]
-        deviation: f64,
-    },
     /// Log-normal, see [`Latency::log_normal`].
     LogNormal {
         /// Median. [ms]
@@ -80,7 +73,6 @@ impl Latency {
         Duration::from_millis_f64(match self {
             Latency::Constant { ms } => *ms,
             Latency::Uniform { low, high } => (low + high) / 2.0,
-            Latency::Normal { mean, .. } => *mean,
             Latency::LogNormal { median, .. } => *median,
             Latency::Exponential { mean } => mean * libm::log(2.0),
             Latency::Quantiles { points } => interpolate(points, 0.5),
@@ -92,9 +84,6 @@ impl Latency {
         match self {
             Latency::Constant { ms } => Latency::Constant { ms: ms * factor },
             Latency::Uniform { low, high } => Latency::Uniform { low: low * factor, high: high * factor },
-            Latency::Normal { mean, deviation } => {
-                Latency::Normal { mean: mean * factor, deviation: deviation * factor }
-            }
             Latency::LogNormal { median, sigma } => Latency::LogNormal { median: median * factor, sigma: *sigma },
             Latency::Exponential { mean } => Latency::Exponential { mean: mean * factor },
             Latency::Quantiles { points } => {
@@ -108,7 +97,6 @@ impl Latency {
         match self {
             Latency::Constant { ms } => *ms,
             Latency::Uniform { low, high } => low + (high - low) * rng.unit(),
-            Latency::Normal { mean, deviation } => mean + deviation * standard_normal(rng),
             Latency::LogNormal { median, sigma } => median * libm::exp(sigma * standard_normal(rng)),
             Latency::Exponential { mean } => -mean * libm::log(1.0 - rng.unit()),
             Latency::Quantiles { points } => interpolate(points, rng.unit()),
@@ -149,7 +137,6 @@ mod tests {
         for latency in [
             Latency::constant(3.0),
             Latency::Uniform { low: 1.0, high: 5.0 },
-            Latency::Normal { mean: 10.0, deviation: 1.0 },
             Latency::log_normal(4.0, 2.0),
             Latency::Exponential { mean: 5.0 },
             Latency::Quantiles { points: vec![(0.0, 1.0), (0.5, 4.0), (1.0, 9.0)] },
@@ -173,11 +160,10 @@ mod tests {
         assert_eq!(
             [
                 pinned(&Latency::Uniform { low: 1.0, high: 2.0 }),
-                pinned(&Latency::Normal { mean: 10.0, deviation: 2.0 }),
                 pinned(&Latency::log_normal(4.0, 2.0)),
                 pinned(&Latency::Exponential { mean: 5.0 }),
             ],
-            [1_810_766, 12_236_631, 7_323_971, 8_323_860]
+            [1_810_766, 7_323_971, 8_323_860]
         );
     }
 }

@@ -22,7 +22,7 @@ pub use network::{Endpoint, Network, Trouble};
 pub use open::Open;
 pub use out::{Action, Out};
 pub use payload::Payload;
-pub use queue::{Queue, TimerId};
+pub use queue::Queue;
 pub use random::{Rng, Seed, hash_bytes, hash_words};
 pub use spread::Spread;
 pub use time::{Duration, Instant};

@@ -9,7 +9,7 @@
 //! simultaneous events.
 
 use std::cmp::Ordering;
-use std::collections::{BTreeSet, BinaryHeap};
+use std::collections::BinaryHeap;
 
 use super::random::hash_words;
 use super::time::Instant;
@@ -26,13 +26,6 @@ const FEW_PUSHES: u64 = 512;
 /// A new entry goes straight into the sorted ones if fewer than this many are due before it, as for most messages.
 const SOON: usize = 12;
 
-/// Identifies a queued entry for cancellation, in the queue that issued it and in forks of that queue.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct TimerId {
-    at: Instant,
-    sequence: u64,
-}
-
 /// A monotone priority queue of `T`.
 #[derive(Clone, Debug)]
 pub struct Queue<T> {
@@ -43,14 +36,11 @@ pub struct Queue<T> {
     /// Separates `near` and `late` (up to here) from `far` (after). It never goes back.
     horizon: Instant,
     far: Buckets<T>,
-    /// Cancelled entries that are still in one of the three places; they are dropped when their turn comes.
-    cancelled: BTreeSet<TimerId>,
     /// The instant of the last pop; nothing may be queued before it.
     last: Instant,
     pushed: u64,
     /// The value of `pushed` when a bucket of [`LONG_WHEEL`] was last taken.
     pushed_earlier: u64,
-    pending: usize,
     shuffle: Option<u64>,
 }
 
@@ -68,48 +58,39 @@ impl<T> Queue<T> {
             late: BinaryHeap::new(),
             horizon: end_of_span(Instant::START, SPAN),
             far: Buckets::new(),
-            cancelled: BTreeSet::new(),
             last: Instant::START,
             pushed: 0,
             pushed_earlier: 0,
-            pending: 0,
             shuffle,
         }
     }
 
     /// Queues `payload` at `at`, which must not lie before the last pop. `lane` orders kinds of sources inside an
     /// instant, `source` the sources of a kind; entries of one source keep their order.
-    pub fn push(&mut self, at: Instant, lane: u8, source: u32, payload: T) -> TimerId {
+    pub fn push(&mut self, at: Instant, lane: u8, source: u32, payload: T) {
         assert!(at >= self.last, "queued at {at:?}, before {:?}", self.last);
         let order = u64::from(lane) << 32 | u64::from(source);
         let tie = self.shuffle.map_or(order, |seed| hash_words(&[seed, order]));
         let sequence = self.pushed;
         self.pushed += 1;
-        self.pending += 1;
         // Constructed in place: an entry is large, and this runs for every event.
         if at > self.horizon {
             self.far.room(self.horizon, at).push(Entry { at, tie, sequence, payload });
-            return TimerId { at, sequence };
+            return;
         }
         let earlier = self.near.iter().rev().take(SOON).take_while(|entry| (entry.at, entry.tie) <= (at, tie)).count();
         match earlier < SOON {
             true => self.near.insert(self.near.len() - earlier, Entry { at, tie, sequence, payload }),
             false => self.late.push(Entry { at, tie, sequence, payload }),
         }
-        TimerId { at, sequence }
     }
 
     /// Removes and returns the next entry with its instant.
     pub fn pop(&mut self) -> Option<(Instant, T)> {
         loop {
-            while let Some(timer) = self.look().map(Entry::id) {
-                let dropped = self.forget(timer);
-                let entry = self.take();
-                if !dropped {
-                    self.last = timer.at;
-                    self.pending -= 1;
-                    return entry.map(|entry| (timer.at, entry.payload));
-                }
+            if let Some(entry) = self.take() {
+                self.last = entry.at;
+                return Some((entry.at, entry.payload));
             }
             if !self.refill() {
                 return None;
@@ -117,53 +98,17 @@ impl<T> Queue<T> {
         }
     }
 
-    /// The instant of the next entry that is not cancelled.
+    /// The instant of the next entry.
     pub fn next_at(&mut self) -> Option<Instant> {
-        while let Some(timer) = self.look().map(Entry::id) {
-            if !self.forget(timer) {
-                return Some(timer.at);
-            }
-            self.take();
+        if let Some(entry) = self.look() {
+            return Some(entry.at);
         }
         // Peeking must not move the horizon: everything pushed before the next entry would go to the `late` heap.
-        if self.cancelled.is_empty() && self.far.earliest.is_some() {
-            return self.far.earliest;
+        if self.far.earliest.is_none() {
+            let next = self.far.in_order().find_map(|bucket| bucket.iter().flatten().map(|entry| entry.at).min());
+            self.far.earliest = next;
         }
-        let live = |entry: &&Entry<T>| self.cancelled.is_empty() || !self.cancelled.contains(&entry.id());
-        let next =
-            self.far.in_order().find_map(|bucket| bucket.iter().flatten().filter(live).map(|entry| entry.at).min());
-        self.far.earliest = next.filter(|_| self.cancelled.is_empty());
-        next
-    }
-
-    /// Cancels an entry; false if it was already popped or cancelled. Its payload is dropped only when its instant
-    /// comes.
-    pub fn cancel(&mut self, timer: TimerId) -> bool {
-        let waits =
-            timer.at > self.horizon || self.near.iter().chain(&self.late).any(|entry| entry.sequence == timer.sequence);
-        let live = waits && self.cancelled.insert(timer);
-        self.pending -= usize::from(live);
-        live
-    }
-
-    pub fn len(&self) -> usize {
-        self.pending
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.pending == 0
-    }
-
-    /// Whether `timer`, the next entry, was cancelled; also removes it from the set.
-    #[inline]
-    fn forget(&mut self, timer: TimerId) -> bool {
-        !self.cancelled.is_empty() && self.forget_if_cancelled(timer)
-    }
-
-    #[inline(never)]
-    fn forget_if_cancelled(&mut self, timer: TimerId) -> bool {
-        // Usually the earliest cancelled entry, which is cheap to find, settles it.
-        self.cancelled.first().is_some_and(|first| first.at <= timer.at) && self.cancelled.remove(&timer)
+        self.far.earliest
     }
 
     #[inline]
@@ -223,12 +168,6 @@ struct Entry<T> {
     tie: u64,
     sequence: u64,
     payload: T,
-}
-
-impl<T> Entry<T> {
-    fn id(&self) -> TimerId {
-        TimerId { at: self.at, sequence: self.sequence }
-    }
 }
 
 /// Reversed: `BinaryHeap` pops the greatest entry first.
@@ -323,6 +262,8 @@ impl<T> Buckets<T> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::super::{Duration, Seed};
     use super::*;
 
@@ -344,7 +285,7 @@ mod tests {
 
     #[test]
     fn shuffling_keeps_the_order_of_one_source() {
-        let mut seen = std::collections::BTreeSet::new();
+        let mut seen = BTreeSet::new();
         for seed in 0..20 {
             let mut queue = Queue::new(Some(seed));
             for (source, label) in [(1, "a1"), (1, "a2"), (2, "b1"), (2, "b2")] {
@@ -356,36 +297,6 @@ mod tests {
             seen.insert(order);
         }
         assert_eq!(seen.len(), 2, "both orders of the sources occur");
-    }
-
-    #[test]
-    fn a_cancelled_timer_does_not_fire_and_is_cancelled_once() {
-        let mut queue = Queue::new(None);
-        let timer = queue.push(at(3), 0, 0, 1);
-        let other = queue.push(at(4), 0, 0, 2);
-        assert!(queue.cancel(timer));
-        assert!(!queue.cancel(timer));
-        assert_eq!(queue.next_at(), Some(at(4)));
-        assert!(!queue.cancel(timer), "looking past it makes no difference");
-        assert_eq!(queue.pop(), Some((at(4), 2)));
-        assert!(!queue.cancel(timer) && !queue.cancel(other));
-        assert!(queue.is_empty());
-    }
-
-    #[test]
-    fn cancelled_timers_leave_no_trace_once_their_time_has_come() {
-        let mut queue = Queue::new(None);
-        let timers: Vec<_> = (0..100_000).map(|n| queue.push(at(n % 1_000 * 1_000_003), 0, 0, n)).collect();
-        for timer in timers.iter().skip(1) {
-            assert!(queue.cancel(*timer));
-        }
-        assert_eq!((queue.len(), queue.pop()), (1, Some((at(0), 0))));
-        assert_eq!((queue.next_at(), queue.pop(), queue.len()), (None, None, 0));
-        assert!(queue.cancelled.is_empty() && queue.near.is_empty() && queue.late.is_empty());
-        assert!(queue.far.in_order().next().is_none());
-        assert!(timers.iter().all(|timer| !queue.cancel(*timer)));
-        queue.push(at(1), 0, 0, 7);
-        assert_eq!(queue.pop(), Some((at(1), 7)), "time has not gone on to the cancelled entries");
     }
 
     #[test]
@@ -414,10 +325,8 @@ mod tests {
         for (round, shuffle) in [(0, None), (1, Some(9)), (2, None), (3, Some(4))] {
             let mut rng = Seed(3).rng(0, 0, 0, round);
             let mut queue = Queue::new(shuffle);
-            let mut timers = Vec::new();
             let mut now = at(0);
             let mut model: BTreeSet<(Instant, u64, u64)> = BTreeSet::new();
-            let mut cancelled = 0;
             for sequence in 0..40_000u64 {
                 match rng.below(if sequence / 8_000 % 2 == 0 { 8 } else { 16 }) {
                     0..5 => {
@@ -427,17 +336,10 @@ mod tests {
                         let source = rng.below(4) as u32;
                         let order = u64::from(lane) << 32 | u64::from(source);
                         let tie = shuffle.map_or(order, |seed| hash_words(&[seed, order]));
-                        timers.push((queue.push(instant, lane, source, sequence), (instant, tie, sequence)));
+                        queue.push(instant, lane, source, sequence);
                         model.insert((instant, tie, sequence));
                     }
-                    5 if !timers.is_empty() => {
-                        let recent = (timers.len() as u64).min(1 << rng.below(16));
-                        let (timer, entry) = timers[timers.len() - 1 - rng.below(recent) as usize];
-                        let live = model.remove(&entry);
-                        assert_eq!(queue.cancel(timer), live);
-                        cancelled += u64::from(live);
-                    }
-                    6 => assert_eq!(queue.next_at(), model.first().map(|entry| entry.0)),
+                    5 | 6 => assert_eq!(queue.next_at(), model.first().map(|entry| entry.0)),
                     7 if rng.below(100) == 0 => queue = queue.clone(),
                     _ => {
                         let expected = model.pop_first();
@@ -445,9 +347,7 @@ mod tests {
                         now = expected.map_or(now, |entry| entry.0);
                     }
                 }
-                assert_eq!(queue.len(), model.len());
             }
-            assert!(cancelled > 1_000, "{cancelled}");
         }
     }
 }

@@ -195,18 +195,6 @@ impl PodWorker {
         runs.then(|| memory.at(container.program.begun, now))
     }
 
-    /// The next time at which the pod's memory usage exceeds `bytes`, if no container ends or starts before.
-    pub(crate) fn memory_crosses(&self, bytes: i64, now: Instant) -> Option<Instant> {
-        crosses(&self.memories(), bytes, now)
-    }
-
-    /// The next time at which the pod's memory usage starts to change differently: a step, or the start or end of a
-    /// growth.
-    pub(crate) fn memory_turns(&self, now: Instant) -> Option<Instant> {
-        let memories = self.memories();
-        memories.iter().flat_map(|(memory, began)| memory.turns(*began)).filter(|at| *at > now).min()
-    }
-
     fn memories(&self) -> Vec<(Memory, Instant)> {
         let meta = &self.pod().meta;
         if !self.may_use_memory() {

@@ -44,7 +44,7 @@ impl Kubelet {
 
     /// The next process has other settings than the last.
     pub fn read_limits(&mut self, setup: &Setup) {
-        self.set_max_pods(None, setup);
+        self.reset_offer(setup);
         self.connection.reopen_with(setup.kubelet.api_requests);
         self.images.limit_pulls(setup.kubelet.registry_pull);
     }

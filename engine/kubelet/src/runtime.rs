@@ -64,11 +64,10 @@ impl Kubelet {
         pods.collect()
     }
 
-    /// Sets `maxPods` for the next process; `None`: that of the node's description.
-    pub fn set_max_pods(&mut self, maximum: Option<u32>, setup: &Setup) {
-        if let Some(mut spec) = setup.nodes.get(self.index as usize).cloned() {
-            spec.pods = maximum.unwrap_or(spec.pods);
-            self.offer = Arc::new(Offer::of(&spec, &setup.kubelet));
+    /// Takes the capacity for the next process from the node's description.
+    pub(crate) fn reset_offer(&mut self, setup: &Setup) {
+        if let Some(spec) = setup.nodes.get(self.index as usize) {
+            self.offer = Arc::new(Offer::of(spec, &setup.kubelet));
         }
     }
 }

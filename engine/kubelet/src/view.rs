@@ -4,7 +4,6 @@
 //! (pkg/kubelet/server/server.go).
 
 use super::Kubelet;
-use super::inside::sockets::Port;
 use super::state::Run;
 use super::{exec, logs, static_pods};
 use container::ProcessInfo;
@@ -120,12 +119,7 @@ impl Kubelet {
         own.map_or(uid, |worker| worker.uid)
     }
 
-    /// The memory usage of a pod's running containers; `None` if the pod does not declare any. [bytes]
-    pub fn pod_memory(&self, uid: Uid, now: Instant) -> Option<i64> {
-        self.pods.get(&uid)?.memory_at(now)
-    }
-
-    /// The part of that which no demand has set. [bytes]
+    /// The memory usage of a pod's running containers that no demand has set; `None` if the pod declares none. [bytes]
     pub fn pod_memory_without_demand(&self, uid: Uid, now: Instant) -> Option<i64> {
         let worker = self.pods.get(&uid)?;
         let all = worker.memory_at(now)?;

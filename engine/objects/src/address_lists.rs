@@ -42,23 +42,6 @@ impl<T: HasLists> Listed<T> {
         self.0.lists.get_or_init(|| T::lists(self))
     }
 
-    /// Like [`Arc::ptr_eq`].
-    pub fn ptr_eq(this: &Self, other: &Self) -> bool {
-        Arc::ptr_eq(&this.0, &other.0)
-    }
-
-    /// Like [`Arc::make_mut`]: clones keep the old content.
-    pub fn make_mut(this: &mut Self) -> &mut T
-    where
-        T: Clone,
-    {
-        // This drops the lists, which would not follow the change.
-        *this = Listed::from(this.whole().clone());
-
-        let forms = Arc::get_mut(&mut this.0).expect("a new value is not shared");
-        Arc::make_mut(forms.whole.get_mut().expect("it was made from the whole object"))
-    }
-
     fn whole(&self) -> &Arc<T> {
         self.0.whole.get_or_init(|| Arc::new(T::from_lists(self.lists())))
     }

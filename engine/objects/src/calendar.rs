@@ -60,19 +60,12 @@ pub fn parse_rfc3339_nanos(text: &str) -> Result<i64, CalendarError> {
     nanos(moment)
 }
 
-/// Reads a `MicroTime`, which must have exactly six digits of fraction. [ns since 1970-01-01T00:00:00Z]
-pub fn parse_rfc3339_micro(text: &str) -> Result<i64, CalendarError> {
-    let moment = read(text)?;
-    if moment.fraction_digits != 6 { Err(CalendarError::Format) } else { nanos(moment) }
-}
-
 /// A parsed timestamp.
 #[derive(Clone, Copy)]
 struct Moment {
     seconds: i64,
     /// Fraction of the second. [ns]
     nanos: i64,
-    fraction_digits: usize,
 }
 
 fn nanos(moment: Moment) -> Result<i64, CalendarError> {
@@ -88,10 +81,10 @@ fn read(text: &str) -> Result<Moment, CalendarError> {
     let hour = after(&mut rest, 'T', 2)?;
     let minute = after(&mut rest, ':', 2)?;
     let second = after(&mut rest, ':', 2)?;
-    let (nanos, fraction_digits) = fraction(&mut rest)?;
+    let nanos = fraction(&mut rest)?;
     let local = DateTime::new(year, month as i8, day as i8, hour as i8, minute as i8, second as i8, 0);
     let local = local.ok().and_then(|local| Offset::UTC.to_timestamp(local).ok()).ok_or(CalendarError::OutOfRange)?;
-    Ok(Moment { seconds: local.as_second() - offset(rest)?, nanos, fraction_digits })
+    Ok(Moment { seconds: local.as_second() - offset(rest)?, nanos })
 }
 
 /// Parses `digits` digits at the start of `rest` and removes them.
@@ -110,10 +103,10 @@ fn after(rest: &mut &str, separator: char, digits: usize) -> Result<i16, Calenda
     number(rest, digits)
 }
 
-/// Parses an optional fraction at the start of `rest`: its nanoseconds and its number of digits.
-fn fraction(rest: &mut &str) -> Result<(i64, usize), CalendarError> {
+/// Parses an optional fraction at the start of `rest`. [ns]
+fn fraction(rest: &mut &str) -> Result<i64, CalendarError> {
     // Go accepts a comma as the decimal separator.
-    let Some(digits) = rest.strip_prefix(['.', ',']) else { return Ok((0, 0)) };
+    let Some(digits) = rest.strip_prefix(['.', ',']) else { return Ok(0) };
     let count = digits.bytes().take_while(u8::is_ascii_digit).count();
     if count == 0 {
         return Err(CalendarError::Format);
@@ -121,7 +114,7 @@ fn fraction(rest: &mut &str) -> Result<(i64, usize), CalendarError> {
     let nanos = digits.bytes().take(count).chain(std::iter::repeat(b'0')).take(9);
     let nanos = nanos.fold(0, |sum, digit| sum * 10 + i64::from(digit - b'0'));
     *rest = &digits[count..];
-    Ok((nanos, count))
+    Ok(nanos)
 }
 
 /// The rest must be the zone. [seconds east of UTC]
@@ -170,13 +163,10 @@ mod tests {
     }
 
     #[test]
-    fn micro_time_cuts_to_microseconds_and_wants_six_digits() {
+    fn micro_time_cuts_to_microseconds() {
         assert_eq!(rfc3339_micro(1_767_323_045_123_456_789), "2026-01-02T03:04:05.123456Z");
         assert_eq!(rfc3339_micro(-1), "1969-12-31T23:59:59.999999Z");
-        assert_eq!(parse_rfc3339_micro("2026-01-02T03:04:05.123456Z"), Ok(1_767_323_045_123_456_000));
-        for text in ["2026-01-02T03:04:05Z", "2026-01-02T03:04:05.1Z", "2026-01-02T03:04:05.1234567Z"] {
-            assert_eq!(parse_rfc3339_micro(text), Err(CalendarError::Format), "{text}");
-        }
+        assert_eq!(parse_rfc3339_nanos("2026-01-02T03:04:05.123456Z"), Ok(1_767_323_045_123_456_000));
     }
 
     #[test]
@@ -212,7 +202,7 @@ mod tests {
         #[test]
         fn microseconds_survive_the_text(ns in any::<i64>()) {
             let cut = i64::try_from(i128::from(ns).div_euclid(1_000) * 1_000);
-            let read = parse_rfc3339_micro(&rfc3339_micro(ns));
+            let read = parse_rfc3339_nanos(&rfc3339_micro(ns));
             prop_assert_eq!(read, cut.map_err(|_| CalendarError::OutOfRange));
         }
 

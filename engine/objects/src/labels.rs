@@ -33,20 +33,6 @@ pub fn to_api(labels: &Labels) -> Option<BTreeMap<String, String>> {
     (!labels.is_empty()).then(|| labels.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect())
 }
 
-/// `a=1,b=2`, in the order of keys.
-pub fn format(labels: &Labels) -> String {
-    let mut text = String::new();
-    for (key, value) in labels {
-        if !text.is_empty() {
-            text.push(',');
-        }
-        text.push_str(key);
-        text.push('=');
-        text.push_str(value);
-    }
-    text
-}
-
 /// Maximum length of a value, and of a key without its prefix. [bytes]
 const MAX_NAME: usize = 63;
 /// Maximum length of a key's prefix. [bytes]
@@ -171,7 +157,6 @@ mod tests {
     fn labels_survive_the_way_to_the_api_and_back() {
         let api = BTreeMap::from([("b".to_owned(), "2".to_owned()), ("a".to_owned(), String::new())]);
         let labels = from_api(Some(&api));
-        assert_eq!(format(&labels), "a=,b=2");
         assert_eq!(to_api(&labels), Some(api));
         assert_eq!(to_api(&from_api(None)), None);
     }

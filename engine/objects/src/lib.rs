@@ -137,11 +137,6 @@ macro_rules! objects {
                 }
             }
 
-            /// Whether the object is stored as a k8s-openapi type.
-            pub fn is_resource(&self) -> bool {
-                matches!(self, $(Object::$variant(_))|*)
-            }
-
             /// Whether the object is stored as a k8s-openapi type and `metadata.generation` counts changes of its spec.
             pub fn counts_generation(&self) -> bool {
                 match self {

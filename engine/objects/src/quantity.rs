@@ -119,11 +119,6 @@ impl Quantity {
         Quantity { nanos: milli as i128 * NANOS_PER_MILLI, format: Format::DecimalSi }
     }
 
-    /// `nanos` nano units, written in `format`.
-    pub const fn from_nanos(nanos: i128, format: Format) -> Quantity {
-        Quantity { nanos, format }
-    }
-
     /// The exact number. [10^-9 units]
     pub const fn nanos(self) -> i128 {
         self.nanos
@@ -155,11 +150,6 @@ impl Quantity {
     /// The number rounded up, away from zero, to whole thousandths; Kubernetes: RoundUp(Milli).
     pub fn rounded_up_to_milli(self) -> Quantity {
         Quantity { nanos: divide_up(self.nanos, NANOS_PER_MILLI).saturating_mul(NANOS_PER_MILLI), ..self }
-    }
-
-    /// The sum; `None` on overflow. A zero takes the format of the other operand.
-    pub fn checked_add(self, other: Quantity) -> Option<Quantity> {
-        Some(Quantity { nanos: self.nanos.checked_add(other.nanos)?, format: self.format_with(other) })
     }
 
     /// The difference; `None` on overflow. A zero takes the format of the other operand.
@@ -537,6 +527,5 @@ mod tests {
         assert_eq!(Quantity::ZERO.saturating_add(quantity("2Gi")).canonical(), "2Gi");
         assert_eq!(quantity("3Gi").saturating_sub(quantity("1024")).canonical(), "3145727Ki");
         assert_eq!(quantity("1").saturating_add(quantity("1Gi")).canonical(), "1073741825");
-        assert!(Quantity::from_nanos(i128::MAX, Format::DecimalSi).checked_add(quantity("1")).is_none());
     }
 }

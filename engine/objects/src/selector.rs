@@ -151,11 +151,6 @@ impl Selector {
             _ => None,
         })
     }
-
-    /// The text in a column of `kubectl get`: `<none>` if there is nothing to print.
-    pub fn column(&self) -> String {
-        if self.requirements().is_empty() { "<none>".to_owned() } else { self.to_string() }
-    }
 }
 
 impl fmt::Display for Selector {
@@ -303,7 +298,6 @@ mod tests {
         let empty = Selector::from_api(Some(&ApiSelector::default())).unwrap();
         assert!(empty.matches(&labels(&[])) && empty.is_empty());
         assert!(!Selector::from_api(None).unwrap().matches(&labels(&[("a", "1")])));
-        assert_eq!(empty.column(), "<none>");
     }
 
     #[test]

@@ -49,15 +49,7 @@ pub fn safe_encode(text: &str) -> String {
 
 /// [`safe_encode`] of a 32-bit hash in decimal digits, as in `pod-template-hash`.
 pub fn safe_encode_hash(hash: u32) -> String {
-    let mut digits = [0_u8; 10];
-    let mut rest = hash;
-    let mut first = digits.len();
-    while rest > 0 || first == digits.len() {
-        first -= 1;
-        digits[first] = b'0' + (rest % 10) as u8;
-        rest /= 10;
-    }
-    digits[first..].iter().map(|digit| letter(u64::from(*digit))).collect()
+    safe_encode(&hash.to_string())
 }
 
 /// Appends the suffix at the position of `bits` in the range of all suffixes, as a number of five digits to the base

@@ -98,16 +98,6 @@ impl<K: Ord> Backoff<K> {
         None
     }
 
-    pub fn reset(&mut self, key: &K) {
-        self.entries.remove(key);
-    }
-
-    /// Removes keys without a step for twice the longest wait, which would be reset anyway.
-    pub fn collect_garbage(&mut self, now: Instant) {
-        let quiet = self.longest.times(2);
-        self.entries.retain(|_, entry| !entry.forgotten(now, quiet));
-    }
-
     fn live(&self, key: &K, event: Instant) -> Option<&Entry> {
         self.entries.get(key).filter(|entry| !entry.forgotten(event, self.forgotten))
     }
@@ -188,10 +178,7 @@ mod tests {
         assert!(!backoff.waits_since_step(&"i", at(0)));
         backoff.step("i", at(0), at(0));
         assert!(backoff.waits_since_step(&"i", at(9)) && !backoff.waits_since_step(&"i", at(10)));
-        backoff.collect_garbage(at(600));
         assert_eq!(backoff.get(&"i"), Duration::from_secs(10));
-        backoff.collect_garbage(at(601));
-        assert_eq!(backoff.get(&"i"), Duration::ZERO);
     }
 
     #[test]

@@ -3,10 +3,8 @@
 use std::sync::Arc;
 
 use kernel::{Duration, Instant};
-use objects::quantity::Quantity;
 use objects::selector::Selector;
-use objects::{Name, Object, moment};
-use serde_json::Value;
+use objects::{Name, Object};
 
 /// An event of the metrics server, or of the counters it reads.
 #[derive(Clone, Debug)]
@@ -51,22 +49,4 @@ pub struct PodUsage {
     pub window: Duration,
     /// Container, CPU [1/1000 CPU, rounded up], memory [1/1000 byte].
     pub containers: Vec<(String, i64, i64)>,
-}
-
-/// Parses the usage in a response; invalid items are skipped.
-pub fn read(list: &Value) -> Vec<PodUsage> {
-    let items = list["items"].as_array().map(Vec::as_slice).unwrap_or_default();
-    items.iter().filter_map(one).collect()
-}
-
-fn one(item: &Value) -> Option<PodUsage> {
-    let time = item["timestamp"].as_str()?.parse().ok()?;
-    let at = moment::instant(&k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(time));
-    let window = go::time::parse_duration(item["window"].as_str()?).ok()?;
-    let window = Duration::from_nanos(u64::try_from(window).ok()?);
-    let containers = item["containers"].as_array()?.iter().filter_map(|container| {
-        let amount = |what: &str| Some(Quantity::parse(container["usage"][what].as_str()?).ok()?.milli());
-        Some((container["name"].as_str()?.to_owned(), amount("cpu")?, amount("memory")?))
-    });
-    Some(PodUsage { name: item["metadata"]["name"].as_str()?.to_owned(), at, window, containers: containers.collect() })
 }

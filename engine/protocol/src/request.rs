@@ -233,7 +233,6 @@ pub enum Patch {
     },
     /// The status that a kubelet reports for its node.
     NodeStatus(Box<NodeStatus>),
-    Taints(Arc<[Taint]>),
     /// Another occurrence of an event.
     EventCount {
         /// The new count.
@@ -244,35 +243,17 @@ pub enum Patch {
         message: Name,
     },
     /// Replaces the owner references.
-    Owners {
-        uid: Uid,
-        owners: Arc<[OwnerReference]>,
-    },
+    Owners { uid: Uid, owners: Arc<[OwnerReference]> },
     /// Removes owner references.
-    DropOwners {
-        uid: Uid,
-        owners: Arc<[Uid]>,
-    },
+    DropOwners { uid: Uid, owners: Arc<[Uid]> },
     /// Removes a finalizer.
-    DropFinalizer {
-        uid: Uid,
-        finalizer: Name,
-    },
+    DropFinalizer { uid: Uid, finalizer: Name },
     /// Replaces the finalizers; rejected unless the object is at this version.
-    Finalizers {
-        version: u64,
-        finalizers: Arc<[Name]>,
-    },
+    Finalizers { version: u64, finalizers: Arc<[Name]> },
     /// Adds a controller to the present owners; rejected if the object has another one.
-    Adopt {
-        uid: Uid,
-        adoption: Box<Adoption>,
-    },
+    Adopt { uid: Uid, adoption: Box<Adoption> },
     /// Replaces the taints; rejected unless they are still those that were read.
-    SwapTaints {
-        read: Arc<[Taint]>,
-        taints: Arc<[Taint]>,
-    },
+    SwapTaints { read: Arc<[Taint]>, taints: Arc<[Taint]> },
 }
 
 /// What a controller writes into an object that it takes over.

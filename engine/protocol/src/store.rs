@@ -29,7 +29,6 @@ pub struct Store {
     by_label: OnceLock<Box<LabelIndex<Key>>>,
     /// Budgets by their selectors; built when it is needed after a change of a spec.
     by_selector: OnceLock<Box<SelectorIndex<Key>>>,
-    spec_changes: u64,
 }
 
 /// Keys of objects by what they have in common.
@@ -87,11 +86,6 @@ impl Store {
             .collect()
     }
 
-    /// Rises when an object is added or removed, or gets another generation.
-    pub fn spec_changes(&self) -> u64 {
-        self.spec_changes
-    }
-
     /// The objects whose controller has this uid, in key order; nil: those without a controller.
     pub fn controlled_by(&self, uid: Uid) -> impl Iterator<Item = &Arc<Object>> {
         self.by_controller.get(&uid).into_iter().flat_map(SortedMap::keys).filter_map(|key| self.objects.get(key))
@@ -130,7 +124,7 @@ impl Store {
         let known = objects.get_mut(&KeyOf::from(new));
         let old = known.as_deref().map(|known| known.meta());
         if old.is_none_or(|old| (old.uid, old.generation) != (new.uid, new.generation)) {
-            (self.spec_changes, self.by_selector) = (self.spec_changes + 1, OnceLock::new());
+            self.by_selector = OnceLock::new();
         }
         if let Some(index) = self.by_label.get_mut()
             && old.is_none_or(|old| !same(&old.labels, &new.labels))
@@ -169,7 +163,7 @@ impl Store {
     pub fn remove(&mut self, key: &Key) -> Option<Arc<Object>> {
         self.objects.get(key)?;
         let old = Arc::make_mut(&mut self.objects).remove(key)?;
-        (self.spec_changes, self.by_selector) = (self.spec_changes + 1, OnceLock::new());
+        self.by_selector = OnceLock::new();
         if let Some(index) = self.by_label.get_mut() {
             index.remove(key, &key.namespace, &old.meta().labels);
         }

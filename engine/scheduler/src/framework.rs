@@ -213,7 +213,7 @@ impl Cycle<'_> {
                 continue;
             }
             ratings.clear();
-            score.score_checked(&cache.nodes, &candidates, kept, &mut ratings);
+            score.score(&cache.nodes, &candidates, kept, &mut ratings);
             let raw = if self.explain { ratings.clone() } else { Vec::new() };
             score.normalize(&mut ratings, &candidates);
             // Scores are at most 100. Without a check for overflow, the processor adds several at once.

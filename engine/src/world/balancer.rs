@@ -117,6 +117,7 @@ impl Balancer {
 
 impl World {
     /// Number of clients connected to each API server; with a single server they are not counted.
+    #[cfg(test)]
     pub fn connections(&self) -> Vec<usize> {
         let with = |server: u8| self.balancer.connections.values().filter(|with| **with == server).count();
         (0..self.apiservers.len() as u8).map(with).collect()

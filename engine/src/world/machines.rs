@@ -145,13 +145,6 @@ impl World {
         self.kubelets.get_mut(node as usize).is_some_and(|kubelet| kubelet.import_image(image, &self.setup, self.now))
     }
 
-    /// Sets `maxPods` of a kubelet that is about to start; `None`: that of the node's description.
-    pub fn set_max_pods(&mut self, node: u32, maximum: Option<u32>) {
-        if let Some(kubelet) = self.kubelets.get_mut(node as usize) {
-            kubelet.set_max_pods(maximum, &self.setup);
-        }
-    }
-
     /// Writes a manifest to a node's static pod directory, or moves it away. False if there is no such node, or no such
     /// file to move.
     pub fn set_static_pod(&mut self, node: u32, file: &Name, pod: Option<&Pod>) -> bool {

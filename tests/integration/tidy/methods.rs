@@ -2,7 +2,7 @@
 
 use super::sources;
 
-const MAXIMUM: usize = 478;
+const MAXIMUM: usize = 472;
 
 #[test]
 fn world_gets_no_more_methods() {

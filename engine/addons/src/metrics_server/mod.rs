@@ -29,7 +29,7 @@ mod sleep;
 mod stress;
 mod use_of_nodes;
 
-pub use protocol::metrics::{MetricsEvent, PodChange, PodUsage, read};
+pub use protocol::metrics::{MetricsEvent, PodChange, PodUsage};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

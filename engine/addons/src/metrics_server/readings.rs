@@ -22,12 +22,8 @@ pub(super) struct Reading {
 }
 
 impl MetricsServer {
-    /// What [`read`](super::read) makes of the response of [`MetricsServer::answer`], without idle use.
-    pub fn usage(&self, which: &(Name, Option<Selector>), setup: &Setup) -> Arc<[PodUsage]> {
-        self.fill_in(&mut self.new_reading(which), setup)
-    }
-
-    /// The same, also for sleeping nodes; and whether all these pods have a demand.
+    /// The usage that [`MetricsServer::answer`] reports, without idle use and also for sleeping nodes; and whether all
+    /// these pods have a demand.
     pub fn read_usage(&mut self, which: &(Name, Option<Selector>), setup: &Setup) -> (Arc<[PodUsage]>, bool) {
         let key = (which.0.clone(), which.1.as_ref().map(Selector::to_string));
         let mut reading = self.readings.swap_remove(&key).unwrap_or_else(|| self.new_reading(which));

@@ -56,7 +56,8 @@ impl Bench {
             panic!("no answer")
         };
         let pods = read(&value.expect("an answer"));
-        assert_eq!(pods, *self.server.usage(&("default".into(), None), &self.setup), "the autoscaler reads the same");
+        let (usage, _) = self.server.clone().read_usage(&("default".into(), None), &self.setup);
+        assert_eq!(pods, *usage, "the autoscaler reads the same");
         pods.into_iter()
             .map(|usage| (usage.name, usage.containers.iter().map(|it| it.1).sum(), usage.window.as_nanos() / CPU))
             .collect()
@@ -116,4 +117,23 @@ fn a_restart_begins_anew_and_a_silent_kubelet_leaves_a_gap() {
     bench.change("1", Some(96), true, 96);
     assert_eq!(bench.scrape(100, true), []);
     assert_eq!(bench.scrape(120, true).len(), 1);
+}
+
+/// Parses the usage in a response; invalid items are skipped.
+fn read(list: &serde_json::Value) -> Vec<PodUsage> {
+    let items = list["items"].as_array().map(Vec::as_slice).unwrap_or_default();
+    items.iter().filter_map(one).collect()
+}
+
+fn one(item: &serde_json::Value) -> Option<PodUsage> {
+    let time = item["timestamp"].as_str()?.parse().ok()?;
+    let at = objects::moment::instant(&k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(time));
+    let window = go::time::parse_duration(item["window"].as_str()?).ok()?;
+    let window = Duration::from_nanos(u64::try_from(window).ok()?);
+    let containers = item["containers"].as_array()?.iter().filter_map(|container| {
+        let amount =
+            |what: &str| Some(objects::quantity::Quantity::parse(container["usage"][what].as_str()?).ok()?.milli());
+        Some((container["name"].as_str()?.to_owned(), amount("cpu")?, amount("memory")?))
+    });
+    Some(PodUsage { name: item["metadata"]["name"].as_str()?.to_owned(), at, window, containers: containers.collect() })
 }

@@ -51,15 +51,6 @@ impl MetricsServer {
         }
     }
 
-    /// The pods for which [`MetricsServer::set_cpu`] may have news, with their nodes: those that use CPU, and those for
-    /// which `may_compute` holds.
-    pub fn users_of_cpu(&self, may_compute: impl Fn(u32, Uid) -> bool) -> Vec<(u32, Uid)> {
-        let all = self.meters.iter().filter(|(uid, meter)| meter.has_used_cpu() || may_compute(meter.node, **uid));
-        let mut users: Vec<_> = all.map(|(uid, meter)| (meter.node, *uid)).collect();
-        users.sort_unstable_by_key(|(_, uid)| *uid);
-        users
-    }
-
     /// Whether the meters of a node know what programs use, while its kubelet's pods have this version.
     pub fn knows_programs(&self, node: u32, version: u64) -> bool {
         self.nodes[node as usize].programs == Some(version)

@@ -18,7 +18,6 @@ mod shared;
 
 use std::sync::Arc;
 
-pub use self::runner::MIN_SYNC_PERIOD;
 use self::runner::Runner;
 pub use self::shared::Shared;
 use self::shared::Versions;

@@ -6,10 +6,6 @@
 //! every hour, which changes nothing.
 
 use kernel::{Duration, Instant};
-use protocol::flags::ProxyFlags;
-
-/// Minimum time between the end of a sync and the start of the next; Kubernetes: iptables.minSyncPeriod, 1 s.
-pub const MIN_SYNC_PERIOD: Duration = ProxyFlags::DEFAULT.min_sync_period;
 
 /// The state of the runner.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -91,7 +87,7 @@ mod tests {
 
     #[test]
     fn the_first_is_at_once_and_the_next_a_second_after_its_end() {
-        let mut runner = Runner::new(MIN_SYNC_PERIOD);
+        let mut runner = Runner::new(protocol::flags::ProxyFlags::DEFAULT.min_sync_period);
         assert_eq!(runner.ask(ms(5)), Some(ms(5)));
         assert_eq!(runner.ask(ms(5)), None, "changes are merged");
         assert!(runner.start() && !runner.start());

@@ -20,7 +20,7 @@ mod validating;
 use std::sync::Arc;
 
 use crate::cache::WatchCache;
-use crate::registry::{self, Context, Write};
+use crate::registry::{self, Context};
 use crate::webhooks::{as_sent, of_request, of_write, operation, own_kind, resubmitted};
 use crate::write::{Outcome, Refused};
 use crate::{ApiServer, warnings};
@@ -153,14 +153,6 @@ fn validated(context: &mut Context<'_>, current: Option<&Arc<Object>>, outcome: 
     let Err(status) = validating::validate(context, &view) else { return outcome };
     let refused = Refused { object: view.object, managers: outcome.managers(current) };
     Outcome { write: Err(status), refused: Some(Box::new(refused)) }
-}
-
-/// Refuses a write that breaks a ValidatingAdmissionPolicy, or adds warnings.
-pub fn check(context: &mut Context<'_>, old: Option<&Arc<Object>>, write: &Write) -> Result<(), Status> {
-    if is_exempt(context.request) {
-        return Ok(());
-    }
-    validated(context, old, Outcome { write: Ok(write.clone()), refused: None }).write.map(drop)
 }
 
 /// Configurations of admission are exempt, as otherwise a broken policy could not be removed.

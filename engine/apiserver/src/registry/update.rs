@@ -331,7 +331,6 @@ fn patched(current: &Object, patch: &Patch) -> Result<Object, Status> {
             }
         }
         (Object::Node(node), Patch::NodeStatus(status)) => report(node, status),
-        (Object::Node(node), Patch::Taints(taints)) => node.taints = taints.clone(),
         (Object::Node(node), Patch::SwapTaints { read, taints }) => {
             if node.taints != *read {
                 return Err(Status::modified(Kind::Node, &name));

@@ -356,6 +356,7 @@ impl Container {
     }
 
     /// Steps that all programs have run: a measure of the work, not of time.
+    #[cfg(test)]
     pub fn operations(&self) -> u64 {
         self.operations
     }

@@ -103,18 +103,3 @@ impl Ended {
 
 /// A program by its name: creates the value that runs when it is started. Arguments are in [`System::args`].
 pub type Tool = fn() -> Box<dyn Program>;
-
-/// A program that does its work in one go and never waits. What it prints is written out before it ends, however slowly
-/// the reader takes it.
-#[derive(Clone, Copy, Debug)]
-pub struct Once(pub fn(&mut System<'_>) -> i32);
-
-impl Program for Once {
-    fn resume(&mut self, system: &mut System<'_>) -> Step {
-        Step::Exit((self.0)(system))
-    }
-
-    fn duplicate(&self) -> Box<dyn Program> {
-        Box::new(*self)
-    }
-}

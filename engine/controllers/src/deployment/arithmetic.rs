@@ -251,7 +251,7 @@ pub fn reconcile_old(
     new: &ReplicaSetSize<'_>,
     old: &[ReplicaSetSize<'_>],
 ) -> Result<Vec<Scaling>, InvalidScaleDown> {
-    let min_available = deployment.replicas.wrapping_sub(deployment.max_unavailable());
+    let min_available = deployment.min_available();
     let new_unavailable = new.replicas.wrapping_sub(new.available);
     let total_with_new = total(old).wrapping_add(new.replicas);
     let removable = total_with_new.wrapping_sub(min_available).wrapping_sub(new_unavailable);

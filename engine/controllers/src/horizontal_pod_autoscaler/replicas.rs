@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use k8s_openapi::api::core::v1::PodSpec;
 use kernel::{Duration, Instant};
 use objects::effective::{self, Side, is_sidecar};
-use protocol::flags::{AutoscalerFlags, ManagerFlags};
+use protocol::flags::AutoscalerFlags;
 
 /// The error is the message of the autoscaler's condition.
 type Computed<T> = Result<T, String>;
@@ -86,12 +86,6 @@ pub struct Tolerances {
     /// Tolerated deviation above 1.
     pub scale_up: f64,
 }
-
-/// Kubernetes: --horizontal-pod-autoscaler-tolerance, 0.1.
-pub const TOLERANCES: Tolerances = Tolerances {
-    scale_down: ManagerFlags::DEFAULT.autoscalers.tolerance,
-    scale_up: ManagerFlags::DEFAULT.autoscalers.tolerance,
-};
 
 impl Tolerances {
     fn are_kept(self, ratio: f64) -> bool {
@@ -378,7 +372,9 @@ mod tests {
 
     fn ask(pods: &[Pod<'_>], metrics: &PodMetrics<'_>, target: i32) -> Result<Utilization, String> {
         let current = pods.len() as i32;
-        let question = Question { now: NOW, resource: "cpu", current, pods, metrics, tolerances: TOLERANCES };
+        let tolerance = AutoscalerFlags::default().tolerance;
+        let tolerances = Tolerances { scale_down: tolerance, scale_up: tolerance };
+        let question = Question { now: NOW, resource: "cpu", current, pods, metrics, tolerances };
         question.resource_utilization(target, &AutoscalerFlags::default())
     }
 

@@ -171,17 +171,12 @@ impl SlowStart {
     }
 
     /// The size of the next batch. `None` when all are sent. Must not be called after a batch with an error; the
-    /// [`SlowStart::remaining`] pods are then not created, and the expectations must be reduced by them.
+    /// remaining pods are then not created, and the expectations must be reduced by them.
     pub fn next_batch(&mut self) -> Option<usize> {
         let size = self.batch.min(self.remaining);
         self.remaining -= size;
         self.batch = size.saturating_mul(2);
         (size > 0).then_some(size)
-    }
-
-    /// Number of pods that have not been sent.
-    pub fn remaining(&self) -> usize {
-        self.remaining
     }
 }
 
@@ -328,7 +323,7 @@ mod tests {
     fn batches_double_until_all_are_sent() {
         let mut slow = SlowStart::new(10, SLOW_START_INITIAL_BATCH);
         let batches: Vec<usize> = std::iter::from_fn(|| slow.next_batch()).collect();
-        assert_eq!((batches, slow.remaining()), (vec![1, 2, 4, 3], 0));
+        assert_eq!((batches, slow.remaining), (vec![1, 2, 4, 3], 0));
         assert_eq!(adjustment(0, 5_000), Adjustment::Create(500));
         assert_eq!(adjustment(7, -1), Adjustment::Delete(7));
     }

@@ -110,7 +110,8 @@ fn a_store_answers_from_its_archive_as_from_a_plain_history() {
                 assert_eq!(store.take_compacted(), expected, "{seed}, {step}");
             }
             assert_eq!(store.records(), plain.records(), "{seed}, {step}");
-            assert_eq!(store.size().total_bytes, plain.versions.iter().map(|(key, it)| it.size(key)).sum::<u64>());
+            let sizes = plain.versions.iter().map(|(key, it)| key.len() + it.live().map_or(0, |kv| kv.value.size()));
+            assert_eq!(store.size().total_bytes, sizes.sum::<usize>() as u64);
         }
         assert!(differences > 100, "{differences}");
     }

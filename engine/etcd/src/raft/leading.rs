@@ -94,15 +94,6 @@ impl<P: Payload, S: Clone> Raft<P, S> {
         }
     }
 
-    /// Called when the connection to a member broke: messages in flight may be lost.
-    pub fn unreachable(&mut self, member: u8) {
-        if let Some(peer) = self.progress.get_mut(&member)
-            && matches!(peer.state, Sending::Replicate(_))
-        {
-            peer.probe();
-        }
-    }
-
     pub(super) fn handle_append_reply(&mut self, from: u8, index: u64, refused: Option<Box<Mark>>) {
         let Some(peer) = self.progress.get_mut(&from).filter(|_| self.role == Role::Leader) else { return };
         peer.active = true;

@@ -180,6 +180,7 @@ pub struct Ballot {
 
 impl Config {
     /// Voters numbered from 0.
+    #[cfg(test)]
     pub fn of(voters: u8) -> Self {
         Config { voters: (0..voters).collect(), learners: Vec::new() }
     }

@@ -158,10 +158,6 @@ impl<P: Payload, S: Clone> Raft<P, S> {
         raft
     }
 
-    pub fn me(&self) -> u8 {
-        self.me
-    }
-
     pub fn term(&self) -> u64 {
         self.term
     }

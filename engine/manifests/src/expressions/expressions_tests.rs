@@ -170,3 +170,8 @@ fn maps_are_read_in_the_order_of_their_keys() {
 fn names_that_cel_cannot_have_are_escaped() {
     assert_eq!((escaped("namespace"), escaped("a-b.c")), ("__namespace__".into(), "a__dash__b__dot__c".into()));
 }
+
+/// Evaluates an expression with these variables.
+fn evaluate(expression: &str, variables: &[(&str, &Cel)]) -> Result<Cel, Failure> {
+    metered(expression, variables, Typing::Dynamic).result
+}

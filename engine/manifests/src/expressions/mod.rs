@@ -132,11 +132,6 @@ pub fn uses(expression: &str, variable: &str) -> bool {
         && parsed(expression).is_ok_and(|parsed| parsed.written.references().has_variable(variable))
 }
 
-/// Evaluates an expression with these variables.
-pub fn evaluate(expression: &str, variables: &[(&str, &Cel)]) -> Result<Cel, Failure> {
-    metered(expression, variables, Typing::Dynamic).result
-}
-
 /// An evaluation with its cost.
 #[derive(Debug)]
 pub struct Metered {
@@ -200,11 +195,6 @@ fn failure(error: ExecutionError) -> Failure {
         ExecutionError::UndeclaredReference(name) => Failure::Unsupported(format!("undeclared reference to '{name}'")),
         _ => Failure::Error("no such overload".to_owned()),
     }
-}
-
-/// The result of a `messageExpression`, if there is one and it gives a line of text.
-pub fn message(expression: &str, variables: &[(&str, &Cel)]) -> Option<String> {
-    as_message((!expression.is_empty()).then(|| evaluate(expression, variables))?)
 }
 
 /// The line of text that a `messageExpression` has given.

@@ -29,16 +29,6 @@ pub struct CustomWrite<'a> {
     pub status_only: bool,
 }
 
-/// Validates a new custom resource.
-pub fn custom(
-    meta: &ObjectMeta,
-    namespaced: bool,
-    schema: Option<&Schema>,
-    content: &Map<String, Value>,
-) -> Vec<FieldError> {
-    CustomWrite { namespaced, schema, ..CustomWrite::new(meta, content) }.validate(&mut Vec::new())
-}
-
 impl<'a> CustomWrite<'a> {
     /// A new object without a namespace and a schema.
     pub fn new(meta: &'a ObjectMeta, content: &'a Map<String, Value>) -> Self {

@@ -72,7 +72,7 @@ mod workloads;
 pub use crate::names;
 pub use api_service::{api_service, api_service_status};
 pub use applied::applied_custom;
-pub use custom_resource::{CustomWrite, custom};
+pub use custom_resource::CustomWrite;
 pub use definitions::{approval, definition, definition_status, definition_update, definition_warnings};
 pub use field::{ErrorType, Errors, FieldError, Path};
 pub use flow_control::mandatory_spec;

@@ -15,12 +15,6 @@ use super::print::{json, quote};
 use crate::expressions::text_formats;
 use objects::custom::Schema;
 
-/// Adds the errors of a value; `path` is empty for the object itself.
-pub fn check(schema: &Schema, value: &Value, path: &str, errors: &mut Vec<FieldError>) {
-    values(schema, value, None, path, errors);
-    errors.extend(duplicates(schema, value, path));
-}
-
 /// The errors of a value that is checked on its own, and stands at `path`.
 pub(super) fn errors_below(path: &str, schema: &Schema, value: &Value, old: Option<&Value>) -> Vec<FieldError> {
     let mut errors = Vec::new();
@@ -304,7 +298,9 @@ mod tests {
 
     fn texts(schema: Value, value: Value) -> Vec<String> {
         let mut errors = Vec::new();
-        check(&Schema::of(&schema), &value, "spec.x", &mut errors);
+        let schema = Schema::of(&schema);
+        super::values(&schema, &value, None, "spec.x", &mut errors);
+        errors.extend(super::duplicates(&schema, &value, "spec.x"));
         errors.iter().map(ToString::to_string).collect()
     }
 

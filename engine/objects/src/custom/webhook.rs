@@ -14,8 +14,6 @@ use kernel::Duration;
 
 #[derive(Clone, Debug)]
 pub struct Webhook {
-    /// Name of the webhook configuration.
-    pub configuration: Name,
     /// `sidecar.wavetank.dev`
     pub name: Name,
     /// The URL as error texts show it.
@@ -34,8 +32,6 @@ pub struct Webhook {
     pub timeout: Duration,
     /// `reinvocationPolicy: IfNeeded`: called again if a later webhook has changed the object.
     pub reinvoke: bool,
-    /// `sideEffects` allows calling it for a dry run.
-    pub harmless: bool,
 }
 
 /// Where an admission or conversion webhook is, and how it is called.
@@ -168,7 +164,6 @@ fn webhook(meta: &ObjectMeta, value: &Value) -> Webhook {
     let conditions = value["matchConditions"].as_array().into_iter().flatten();
     let client = ClientConfig::of(meta.uid, &value["clientConfig"], &value["admissionReviewVersions"]);
     Webhook {
-        configuration: meta.name.clone(),
         name: value["name"].as_str().unwrap_or_default().into(),
         url: client.shown(value["timeoutSeconds"].as_u64().unwrap_or(10)).into(),
         client: Arc::new(client),
@@ -180,7 +175,6 @@ fn webhook(meta: &ObjectMeta, value: &Value) -> Webhook {
         failure: if value["failurePolicy"] == "Ignore" { FailurePolicy::Ignore } else { FailurePolicy::Fail },
         timeout: Duration::from_secs(value["timeoutSeconds"].as_u64().unwrap_or(10)),
         reinvoke: value["reinvocationPolicy"] == "IfNeeded",
-        harmless: matches!(value["sideEffects"].as_str(), Some("None" | "NoneOnDryRun")),
     }
 }
 

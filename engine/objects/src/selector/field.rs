@@ -38,11 +38,6 @@ impl FieldSelector {
         self.terms.iter().all(|term| (field(&term.field).unwrap_or_default() == &*term.value) != term.negated)
     }
 
-    /// Whether it has no terms and matches everything.
-    pub fn is_empty(&self) -> bool {
-        self.terms.is_empty()
-    }
-
     /// The terms, ordered by their texts.
     pub fn terms(&self) -> &[FieldTerm] {
         &self.terms

@@ -83,11 +83,6 @@ impl Connection {
         self.agents.get_mut(&agent).expect("only repetitions are left out").sent += count;
     }
 
-    /// Whether the agent's limit lets a request leave now.
-    pub fn has_room(&self, agent: Agent, now: Instant) -> bool {
-        self.agents.get(&agent).is_none_or(|limit| { limit.buckets[0] }.reserve(now) == Duration::ZERO)
-    }
-
     /// The request for a call that is ready at `at`, and how long the limit holds it back. The caller sends it.
     #[inline]
     pub fn request(&mut self, agent: Agent, call: Call, at: Instant) -> (Request, Duration) {

@@ -34,12 +34,6 @@ impl Expectations {
         })
     }
 
-    /// Whether creations are expected, expired or not, that will never be observed: the objects were first seen while
-    /// being deleted.
-    pub fn missed(&self, key: &Key) -> bool {
-        self.by_key.get(key).is_some_and(|expected| expected.creations > 0 && expected.missed >= expected.creations)
-    }
-
     /// Number of expected creations, expired or not, whose objects have not been observed in any state, and since when.
     /// `None` if none is expected.
     pub fn unseen(&self, key: &Key) -> Option<(usize, Instant)> {

@@ -58,7 +58,6 @@ pub fn estimate_longest(latency: &Latency) -> Duration {
     Duration::from_millis_f64(match latency {
         Latency::Constant { ms } => *ms,
         Latency::Uniform { high, .. } => *high,
-        Latency::Normal { mean, deviation } => mean + 5.0 * deviation,
         Latency::LogNormal { median, sigma } => median * libm::exp(5.0 * sigma),
         Latency::Exponential { mean } => 14.0 * mean,
         Latency::Quantiles { points } => points.last().map_or(0.0, |(_, ms)| *ms),

@@ -205,18 +205,6 @@ pub enum WaitReason {
 }
 
 impl WaitReason {
-    /// All values, in the order of their declaration.
-    pub const ALL: &[WaitReason] = &[
-        WaitReason::BackOff,
-        WaitReason::RateLimit,
-        WaitReason::Seat,
-        WaitReason::Lease,
-        WaitReason::GracePeriod,
-        WaitReason::Period,
-        WaitReason::Obstacle,
-        WaitReason::Work,
-    ];
-
     /// The spelling in the trace.
     pub fn as_str(self) -> &'static str {
         match self {

@@ -323,16 +323,8 @@ impl Score<'_> {
         }
     }
 
-    /// Appends the nodes' scores on the plugin's own scale.
-    pub fn score(&self, nodes: &Nodes, feasible: &[u32], kept: &mut Results, scores: &mut Vec<i64>) {
-        for node in feasible {
-            kept.of(nodes, *node);
-        }
-        self.score_checked(nodes, feasible, kept, scores);
-    }
-
-    /// The same for nodes whose kept results this cycle has checked.
-    pub(crate) fn score_checked(&self, nodes: &Nodes, all: &[u32], kept: &mut Results, scores: &mut Vec<i64>) {
+    /// Appends the nodes' scores on the plugin's own scale. This cycle must have checked their kept results.
+    pub(crate) fn score(&self, nodes: &Nodes, all: &[u32], kept: &mut Results, scores: &mut Vec<i64>) {
         let feasible = all.iter().copied();
         let place = match self {
             Score::TaintToleration(_) => 0,

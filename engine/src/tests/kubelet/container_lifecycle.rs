@@ -183,7 +183,7 @@ fn too_much_memory_is_killed_and_started_again() {
     cluster.create(Kind::Pod, "default", annotated("leak", spec, json!({"wavetank.dev/memory": "56Mi..456Mi in 20s"})));
     cluster.run(12_000);
     let object = cluster.world.objects(Kind::Pod)[0].clone();
-    let usage = cluster.world.kubelets()[0].pod_memory(object.meta().uid, cluster.world.now());
+    let usage = cluster.world.kubelets()[0].pod_memory_without_demand(object.meta().uid, cluster.world.now());
     assert!(usage.is_some_and(|bytes| bytes > 60 << 20 && bytes < 256 << 20), "{usage:?}");
     cluster.run(12_000);
     let state = shown(&cluster, "leak")["status"]["containerStatuses"][0].clone();

@@ -30,8 +30,6 @@ pub(super) struct Assumptions {
     subjects: BTreeMap<AssumptionKind, BTreeSet<String>>,
     /// Those that have not been taken out yet.
     new: Vec<AssumptionReport>,
-    /// Number of commands in pods that have called a program that is not simulated, and the last of these programs.
-    missing: (u64, String),
 }
 
 impl Assumptions {
@@ -48,9 +46,6 @@ impl Assumptions {
                 None | Some(Node::X86) => return,
                 Some(other) => report.detail = other.to_owned(),
             }
-        }
-        if report.shortcut == AssumptionKind::MissingProgram && !report.image.is_empty() {
-            self.missing = (self.missing.0 + 1, report.subject.clone());
         }
         let subjects = self.subjects.entry(report.shortcut).or_default();
         let is_new = subjects.len() < MAX_SUBJECTS && !subjects.contains(&report.subject);
@@ -77,11 +72,6 @@ impl World {
             );
         }
         std::mem::take(&mut self.assumptions.new)
-    }
-
-    /// How often commands in pods have called a program that is not simulated, and the last of these programs.
-    pub fn missing_programs(&self) -> (u64, &str) {
-        (self.assumptions.missing.0, &self.assumptions.missing.1)
     }
 
     /// Forgets the assumptions so far, such as those of the cluster's start. They count again from now on.
