@@ -27,7 +27,7 @@ fn the_same_numbers_give_the_same_key() {
     let key = PrivateKey::generate(1024, numbers(1)).expect("a key");
     assert_eq!(key, PrivateKey::generate(1024, numbers(1)).expect("a key"));
     let start = hex_of(&key.public().identifier());
-    assert_eq!(start, "7B:61:CA:F1", "another version of a library draws other numbers: keys of all runs change");
+    assert_eq!(start, "30:30:67:10", "another version of a library draws other numbers: keys of all runs change");
     for traditional in [true, false] {
         assert_eq!(PrivateKey::from_pem(&key.to_pem(traditional)), Some(key.clone()));
     }
