@@ -40,8 +40,10 @@ use self::run::{ApiError, Resumed, Run};
 use crate::convert::{to_json, to_script};
 use crate::diagnosis::explain;
 use crate::errors::{Fallible, Place, Problem, Report, readable_type};
+use crate::fields::assignment;
+use crate::fields::rewrite::{Rewriter, register_body};
 use crate::imports::{Imports, Texts, lock};
-use crate::limits::Limits;
+use crate::limits::{Limits, Variables};
 use crate::names::Names;
 use crate::object::Object;
 use crate::values::{Cluster, Handle};
@@ -90,6 +92,8 @@ pub(super) struct Program {
 #[derive(Clone)]
 pub(super) struct Closures {
     program: Program,
+    /// The script with only those hooks that need no host.
+    runnable: Arc<AST>,
     /// The script's time zero.
     zero: Instant,
     functions: BTreeMap<(Role, String), Registered>,
@@ -128,7 +132,9 @@ impl fmt::Debug for Closures {
 
 impl Closures {
     pub fn new(program: Program, zero: Instant) -> Self {
+        let rewriter = Rewriter { only_assignments: true, ..Rewriter::default() };
         Closures {
+            runnable: Arc::new(rewriter.add_hooks(&program.ast).into_owned()),
             program,
             zero,
             functions: BTreeMap::new(),
@@ -147,7 +153,7 @@ impl Closures {
         if let Some(problem) = wrong_parameters(ast, closure, role.parameters()) {
             return Err(problem.into());
         }
-        let closure = detached(closure, ast)?;
+        let closure = detached(closure, &self.runnable)?;
         self.functions.insert((role, name.to_owned()), Registered { closure, given_at, was_called: Arc::default() });
         Ok(())
     }
@@ -187,7 +193,7 @@ impl Closures {
         // Captured in shared cells, to detect changes, which would be lost.
         let captured: Vec<Dynamic> = closure.iter_curry().map(|value| value.clone().into_shared()).collect();
         closure.set_curry(captured.iter().cloned());
-        let result = closure.call_as_method::<Dynamic>(&runner.engine, &self.program.ast, this, args);
+        let result = closure.call_as_method::<Dynamic>(&runner.engine, &self.runnable, this, args);
         let mut run = lock(&runner.slot).take().unwrap_or(spare);
         if let Some(times) = &self.given_times {
             lock(times).extend(run.given_times.drain(..));
@@ -251,6 +257,8 @@ impl Closures {
         engine.set_module_resolver(Imports::new(folder.clone(), texts.clone()));
         limits.install(&mut engine);
         crate::lists::register(&mut engine, &self.program.ast);
+        register_body(&mut engine);
+        assignment::register(&mut engine, Arc::new(Variables::new(limits)));
         inside::register(&mut engine, &slot, self.zero, self.program.names.vocabulary);
         plugin::register(&mut engine);
         webhook::register(&mut engine);
@@ -391,7 +399,7 @@ fn innermost(error: &EvalAltResult) -> &EvalAltResult {
 /// A closure with copies of the variables that it captures.
 ///
 /// A closure also keeps the imports, the constants and the functions of the running script, whose hooks need the host.
-/// So it is made anew from `ast`, the script without hooks.
+/// So it is made anew from `ast`, the script without those hooks.
 fn detached(closure: &FnPtr, ast: &AST) -> Fallible<FnPtr> {
     let mut alone = match ast.iter_fn_def().find(|function| function.name == closure.fn_name()) {
         Some(function) => FnPtr::from(function.clone()),

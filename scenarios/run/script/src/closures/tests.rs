@@ -344,3 +344,23 @@ fn a_captured_closure_of_a_module_fails_only_if_a_controller_calls_it() {
     let reports = String::from_iter(failed.reports.iter().map(|report| report.render(false)));
     assert!(reports.contains("this function is defined in a module"), "{reports}\n{}", failed.transcript.text());
 }
+
+/// If Rhai measured the whole map after each assignment, it would report the limit `array`.
+#[test]
+fn a_controller_assigns_to_an_element_without_measuring_the_others() {
+    let text = well(
+        r#"cluster(#{ nodes: 1 });
+        controller("fill", #{ watch: "configmaps", namespace: "default", reconcile: |key, cache, api| {
+            let long = [];
+            long.pad(150000, 0);
+            let all = #{};
+            for name in ["a", "b", "c"] { all[name] = long; }
+            this["last"] = all["c"][0];
+            if this.last != 0 { return; }
+            log(`filled ${this.last}`);
+        } });
+        kubectl("create configmap mine");
+        run_for("5s");"#,
+    );
+    assert!(text.contains("[controller/fill] filled 0"), "{text}");
+}

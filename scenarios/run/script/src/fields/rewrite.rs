@@ -8,13 +8,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rhai::{AST, ASTNode, CustomExpr, Dynamic, Engine, Expr, FnCallExpr, ImmutableString, Module, Namespace, Position};
-use rhai::{ScriptFuncDef, Shared, Stmt, StmtBlock};
+use rhai::{Expression, ScriptFuncDef, Shared, Stmt, StmtBlock};
 
 use super::Site;
 use super::assignment::{ASSIGNMENT, Assignment};
 use super::chain::{self, Link, is_in_scope};
 use super::comparison::Comparison;
 use crate::effects::freshness::list_uses;
+use crate::errors::Problem;
 use crate::evidence::code::write_code;
 use crate::reading::calls::COMPARISONS;
 use crate::reading::chains::{Spot, spot};
@@ -35,7 +36,7 @@ pub(crate) const STATEMENT: &str = "(statement)";
 /// Stands before a statement at the top level. Its state is the [`Uses`](crate::effects::freshness::Uses) of that.
 pub(crate) const BEGINNING: &str = "(beginning)";
 /// Its state is the body of a function, as an expression. Only this hook has a name that can be parsed.
-pub(crate) const BODY: &str = "wavetank_body";
+const BODY: &str = "wavetank_body";
 /// The variable that holds the owner during a read, unless the owner is a variable itself.
 pub(crate) const OWNER: &str = "(value)";
 
@@ -56,7 +57,7 @@ pub(crate) struct OutputUse {
 }
 
 /// Adds the hooks to the code of one file.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Rewriter {
     /// Where the text has `?[`. Rhai's parser drops the `?` if a dot follows the index.
     pub optional_indexes: Arc<BTreeSet<Spot>>,
@@ -64,6 +65,8 @@ pub(crate) struct Rewriter {
     pub keeps_variables: bool,
     /// Whether the run is notified which variables each statement at the top level uses.
     pub follows_variables: bool,
+    /// Whether to leave out all hooks but that of an [`Assignment`], which alone needs no host.
+    pub only_assignments: bool,
 }
 
 impl Rewriter {
@@ -76,12 +79,12 @@ impl Rewriter {
                 }
             }
         }
-        Rewriter { optional_indexes: spots.into(), keeps_variables: false, follows_variables: false }
+        Rewriter { optional_indexes: spots.into(), ..Rewriter::default() }
     }
 
-    /// The script to run. Static analyses, and the functions that the cluster runs, use the original.
+    /// The script to run. Static analyses use the original.
     pub fn add_hooks<'a>(&self, ast: &'a AST) -> Cow<'a, AST> {
-        if !self.keeps_variables && !self.follows_variables && !needs_hooks(ast) {
+        if !self.keeps_variables && !self.follows_variables && !self.needs_hooks(ast) {
             return Cow::Borrowed(ast);
         }
         let mut statements = ast.statements().to_vec();
@@ -101,13 +104,17 @@ impl Rewriter {
         Cow::Owned(rewritten)
     }
 
+    fn needs_hooks(&self, ast: &AST) -> bool {
+        if self.only_assignments { assigns_to_elements(ast) } else { reads_or_compares(ast) }
+    }
+
     /// Rhai does not export the type of a function's body. So the new body is parsed from a hook that holds the
     /// statements.
     fn rewrite_function(&self, function: &Shared<ScriptFuncDef>) -> Shared<ScriptFuncDef> {
         let mut alone = Module::new();
         alone.set_script_fn(function.clone());
         let alone = AST::new_from_module(alone);
-        if !self.keeps_variables && !needs_hooks(&alone) {
+        if !self.keeps_variables && !self.needs_hooks(&alone) {
             return function.clone();
         }
 
@@ -162,6 +169,7 @@ impl Rewriter {
                 self.rewrite(&mut parts.0);
                 self.rewrite_all(parts.1.expressions.iter_mut().flat_map(|case| [&mut case.lhs, &mut case.rhs]));
             }
+            Stmt::FnCall(..) if self.only_assignments => {}
             Stmt::FnCall(call, position) if compares_values(call) => {
                 *statement = Stmt::Expr(self.hook_comparison(call, *position).into());
             }
@@ -193,6 +201,8 @@ impl Rewriter {
 
     fn rewrite(&self, expression: &mut Expr) {
         match expression {
+            Expr::Stmt(block) => self.rewrite_statements(block.statements_mut()),
+            _ if self.only_assignments => {}
             Expr::Dot(..) | Expr::Index(..) => *expression = self.rewrite_chain(expression.take(), &Purpose::Other),
             Expr::FnCall(call, position) if compares_values(call) => {
                 *expression = self.hook_comparison(call, *position)
@@ -206,7 +216,6 @@ impl Rewriter {
             Expr::Or(parts, position) => *expression = self.hook_junction(parts, true, *position),
             Expr::Coalesce(parts, _) => self.rewrite_all(parts.iter_mut()),
             Expr::Map(entries, _) => self.rewrite_all(entries.0.iter_mut().map(|(_, value)| value)),
-            Expr::Stmt(block) => self.rewrite_statements(block.statements_mut()),
             _ => {}
         }
     }
@@ -300,7 +309,25 @@ fn hook_statement(statement: &mut Stmt) {
     *value = make_hook(STATEMENT, vec![value.take()], Dynamic::UNIT, position);
 }
 
-fn needs_hooks(ast: &AST) -> bool {
+/// Lets an engine run the functions that [`Rewriter::add_hooks`] has rewritten.
+pub(crate) fn register_body(engine: &mut Engine) {
+    engine
+        .register_custom_syntax_handler(BODY, false, |context, _, state| {
+            let body =
+                state.read_lock::<Expr>().ok_or_else(|| Problem::new(format!("the name `{BODY}` is reserved")))?;
+            context.eval_expression_tree(&Expression::from(&*body))
+        })
+        .expect("a hook changes no scope");
+}
+
+fn assigns_to_elements(ast: &AST) -> bool {
+    !ast.walk(&mut |path| match path.last() {
+        Some(ASTNode::Stmt(Stmt::Assignment(parts))) => Assignment::read(&parts.1.lhs, &parts.0).is_none(),
+        _ => true,
+    })
+}
+
+fn reads_or_compares(ast: &AST) -> bool {
     !ast.walk(&mut |path| match path.last() {
         Some(ASTNode::Expr(Expr::Property(..) | Expr::Index(..) | Expr::And(..) | Expr::Or(..))) => false,
         Some(ASTNode::Expr(Expr::FnCall(call, _)) | ASTNode::Stmt(Stmt::FnCall(call, _))) => {

@@ -15,7 +15,9 @@ use crate::evidence::missing::report_missing;
 use crate::evidence::{Evidence, hide_in_literals};
 use crate::fields::chain::is_in_scope;
 use crate::fields::comparison::{Comparison, Evaluation, compare};
-use crate::fields::rewrite::{BEGINNING, BODY, COMPARE, JUNCTION, NEGATION, OUTPUT_USE, OWNER, READ, STATEMENT};
+use crate::fields::rewrite::{
+    BEGINNING, COMPARE, JUNCTION, NEGATION, OUTPUT_USE, OWNER, READ, STATEMENT, register_body,
+};
 use crate::fields::types::Type;
 use crate::fields::{Doubt, Site};
 use crate::host::{Host, Shared, borrow};
@@ -56,7 +58,7 @@ enum Missing {
 
 /// Call it after `values::register`, whose functions know no cluster.
 pub(super) fn register(engine: &mut Engine, shared: &Shared) {
-    let hooks: [(&str, Hook); 8] = [
+    let hooks: [(&str, Hook); 7] = [
         (BEGINNING, run_beginning),
         (JUNCTION, run_junction),
         (NEGATION, run_negation),
@@ -64,7 +66,6 @@ pub(super) fn register(engine: &mut Engine, shared: &Shared) {
         (STATEMENT, run_statement),
         (READ, run_read),
         (COMPARE, run_comparison),
-        (BODY, run_body),
     ];
     for (name, hook) in hooks {
         let host = shared.clone();
@@ -74,6 +75,7 @@ pub(super) fn register(engine: &mut Engine, shared: &Shared) {
             })
             .expect("a hook changes no scope");
     }
+    register_body(engine);
     register_sources(engine, shared);
     register_lookups(engine, shared);
 }
@@ -221,11 +223,6 @@ fn look_up<T>(
 fn find_place(host: &Host, source: Option<&str>, position: Position) -> Place {
     let main = host.program.as_ref().map_or("", |program| &program.main);
     Place::new(source.unwrap_or(main), position)
-}
-
-fn run_body(_: &Shared, context: &mut EvalContext, _: &[Expression], state: &Dynamic) -> Fallible<Dynamic> {
-    let body = state.read_lock::<Expr>().ok_or_else(|| Problem::new(format!("the name `{BODY}` is reserved")))?;
-    context.eval_expression_tree(&Expression::from(&*body))
 }
 
 fn run_beginning(host: &Shared, _: &mut EvalContext, _: &[Expression], state: &Dynamic) -> Fallible<Dynamic> {
