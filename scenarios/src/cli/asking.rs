@@ -251,6 +251,14 @@ pub(super) fn seeds(text: &str) -> Result<SeedList, SeedsError> {
     SeedList::from_option(text)?.at_most(MAX_SEEDS)
 }
 
+/// The same for `check` and `test`, where a number alone is a count.
+pub(super) fn seeds_or_count(text: &str) -> Result<SeedList, SeedsError> {
+    match seeds(text) {
+        Err(SeedsError::Ambiguous(count)) => seeds(&format!("1..{count}")),
+        read => read,
+    }
+}
+
 /// The seeds to run, at least one.
 pub(super) fn chosen_seeds(seed: Option<u64>, seeds: &SeedList) -> Vec<u64> {
     seed.map_or_else(|| seeds.iter().collect(), |seed| vec![seed])

@@ -211,9 +211,9 @@ fn searches_name_the_kind_of_their_time() {
 }
 
 #[test]
-fn a_number_alone_is_no_list_of_seeds() {
+fn a_number_alone_is_a_count_of_seeds_only_in_check_and_test() {
     let folder = Folder::with_lab("seeds");
-    for command in ["check .", "what-if . upgrade", "test .", "sweep lab.rhai", "sweep lab.rhai --compare", "swarm"] {
+    for command in ["what-if . upgrade", "sweep lab.rhai", "sweep lab.rhai --compare", "swarm"] {
         folder.run(&format!("{command} --seeds 7")).ends(2).prints_error("write --seeds 1..7 or --seed 7");
     }
 
@@ -221,6 +221,8 @@ fn a_number_alone_is_no_list_of_seeds() {
     folder.write("small.rhai", "cluster(#{ nodes: 1 });");
     folder.run("test small.rhai --update").ends(0);
     folder.run("test small.rhai").ends(0).says("3 seeds");
+    folder.run("test small.rhai --seeds 2").ends(0).says("2 seeds");
+    folder.run("check . --seeds 5000").ends(2).prints_error("1..5000 are more than");
 }
 
 #[test]

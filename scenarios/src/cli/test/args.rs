@@ -76,8 +76,9 @@ pub(in crate::cli) struct TestArgs {
     /// Time limit for each test in real time, such as 30s; 0 means no limit [default: no limit]
     #[arg(long, value_name = "TIME", value_parser = duration::parse)]
     pub(super) timeout: Option<Nanos>,
-    /// Find flaky tests by running each test with these seeds, such as 1..20 or 1,3-5,7
-    #[arg(long, value_name = "SEEDS", value_parser = asking::seeds, conflicts_with_all = ["seed", "update", "review"])]
+    /// Find flaky tests by running each test with these seeds, such as 1..20 or 1,3-5,7; a single number N means 1..N
+    #[arg(long, value_name = "SEEDS", value_parser = asking::seeds_or_count)]
+    #[arg(conflicts_with_all = ["seed", "update", "review"])]
     pub(super) seeds: Option<SeedList>,
     /// Set a parameter that every tested script declares with `setting(…)`; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]

@@ -9,7 +9,7 @@ use inputs::files::{Refusal, UserFiles};
 use script::{Options, is_page};
 use simulation::duration;
 use simulation::project::ProjectFile;
-use sweep::seeds::{SeedList, SeedsError};
+use sweep::seeds::SeedList;
 
 use super::args::{TestArgs, folder_of};
 use super::find::{Found, find};
@@ -80,7 +80,7 @@ impl Test {
 
         let is_page = is_page(&path.to_string_lossy());
         let timeout = args.timeout.or(project.test_setting("timeout", duration::parse)?);
-        let seeds = args.seeds.clone().or(project.test_setting("seeds", read_project_seeds)?);
+        let seeds = args.seeds.clone().or(project.test_setting("seeds", asking::seeds_or_count)?);
         let runs_once = || args.update || args.review || args.common.seed().is_some() || is_page && page::varies(path);
 
         Ok(Test {
@@ -90,14 +90,6 @@ impl Test {
             timeout: timeout.filter(|timeout| *timeout > 0).map(Duration::from_nanos),
             is_strict: args.common.strict.strict || project.has_strict_tests(),
         })
-    }
-}
-
-/// In `wavetank.toml`, which has no key for a single seed of the tests, a number alone is a count.
-fn read_project_seeds(text: &str) -> Result<SeedList, SeedsError> {
-    match asking::seeds(text) {
-        Err(SeedsError::Ambiguous(count)) => asking::seeds(&format!("1..{count}")),
-        read => read,
     }
 }
 
