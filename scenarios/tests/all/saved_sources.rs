@@ -121,13 +121,24 @@ fn no_script_is_written_that_cannot_reach_its_bases() {
 fn a_saved_secret_in_utf_16_is_hidden_or_not_read() {
     let folder = Folder::new("wide-secret");
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: db, uid: a}\ndata: {key: dHVsaXAtdHVsaXA=}\n";
-    for (name, mark) in [("marked.yaml", "\u{feff}"), ("unmarked.yaml", "")] {
+    for (name, mark) in [("marked.yaml", "\u{feff}"), ("unmarked.yaml", ""), ("dump.txt", "")] {
         let wide: Vec<u8> = format!("{mark}{secret}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         fs::write(folder.0.join(name), wide).unwrap();
     }
-    folder.write("a.md", "# A\n\n```sh\ncat marked.yaml\ncat unmarked.yaml\n```\n");
+    let wider: Vec<u8> = secret.chars().flat_map(|letter| u32::from(letter).to_be_bytes()).collect();
+    fs::write(folder.0.join("dump"), wider).unwrap();
+    let mut packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    std::io::Write::write_all(&mut packer, &fs::read(folder.0.join("dump.txt")).unwrap()).unwrap();
+    fs::write(folder.0.join("dump.yaml.gz"), packer.finish().unwrap()).unwrap();
+    folder.write("program", "\x7fELF\0\0\0apiVersion\0Secret\0\nthe end of the program\n");
+    let commands = "cat marked.yaml\ncat unmarked.yaml\ncat dump.txt\ncat dump\ncat dump.yaml.gz\ntail -n 1 program";
+    folder.write("a.md", &format!("# A\n\n```sh\n{commands}\n```\n"));
 
-    folder.run("run a.md --out out").says("name: db").says("UTF-16 without a byte-order mark");
+    let outcome = folder.run("run a.md --out out").says("name: db").says("the end of the program");
+    for name in ["unmarked.yaml", "dump.txt", "dump", "dump.yaml.gz"] {
+        assert!(outcome.stdout.contains(&format!("{name}: it is not text in UTF-8")), "{name}: {}", outcome.stdout);
+    }
+    outcome.says("UTF-16 without a byte-order mark");
     let transcript = folder.read("out/transcript.txt").replace('\0', "");
     assert!(!transcript.contains("dHVsaXAtdHVsaXA"), "{transcript}");
 }

@@ -12,7 +12,7 @@ use crate::collection::{complete_items, is_saved};
 use crate::secrets::{SecretValues, each_secret, values};
 use crate::source::{self, File, Sink};
 use crate::stream::{Document, Stream};
-use crate::text::decode_marked;
+use crate::text::{decode_lossy, decode_marked};
 use crate::times::Times;
 use crate::value::{kind, list};
 
@@ -21,6 +21,8 @@ pub struct Dump {
     compressed: bool,
     archive: bool,
     parts: Vec<Part>,
+    /// Why a file in it is not text, if that file has a Secret, whose values therefore cannot be found.
+    pub unreadable_secret: Option<String>,
 }
 
 /// A file with objects, or the one with the time of a must-gather.
@@ -48,7 +50,7 @@ impl Dump {
     /// Those of [`read`](crate::read): the file is damaged or too large.
     pub fn read(name: &str, content: &[u8]) -> Result<Dump, DumpError> {
         let (compressed, archive) = source::packing(content);
-        let mut dump = Dump { compressed, archive, parts: Vec::new() };
+        let mut dump = Dump { compressed, archive, parts: Vec::new(), unreadable_secret: None };
         let file = File { name: name.to_owned(), content: content.to_vec(), named: false };
         source::unpack(file, &mut dump).map_err(DumpError)?;
         Ok(dump)
@@ -57,6 +59,18 @@ impl Dump {
     /// Whether a file is compressed or an archive, so that its bytes do not show its words.
     pub fn is_packed(content: &[u8]) -> bool {
         source::packing(content) != (false, false)
+    }
+
+    /// Whether the words of a Secret appear in UTF-16 or UTF-32, with zero bytes between their letters. Programs and
+    /// snapshots of etcd also have zero bytes and these words, but they have the words in UTF-8.
+    pub fn has_wide_secret(content: &[u8]) -> bool {
+        if !content.contains(&0) {
+            return false;
+        }
+
+        let text = decode_lossy(content);
+        let has = |word: &str, zeros: &str| text.contains(&Vec::from_iter(word.chars().map(String::from)).join(zeros));
+        ["\0", "\0\0\0"].into_iter().any(|zeros| has("apiVersion", zeros) && has("Secret", zeros))
     }
 
     /// Whether a saved cluster has anything from this file.
@@ -158,7 +172,15 @@ impl Part {
 impl Sink for Dump {
     fn file(&mut self, file: File) -> Result<(), String> {
         let File { name, content, .. } = file;
-        let Ok(text) = decode_marked(content) else { return Ok(()) };
+        let text = match decode_marked(&content) {
+            Ok(text) => text,
+            Err(why) => {
+                if Dump::has_wide_secret(&content) {
+                    self.unreadable_secret = Some(why);
+                }
+                return Ok(());
+            }
+        };
         if name.ends_with("timestamp") && Times::default().gathered(&text) {
             self.parts.push(Part::Time { name, text });
             return Ok(());

@@ -13,7 +13,8 @@ const MANIFESTS: [&str; 3] = [".json", ".yaml", ".yml"];
 /// Refuses a manifest that is not text, such as UTF-16 without a byte-order mark. Its Secrets could not be found, and
 /// `cat` would show them.
 pub(super) fn check_text(name: &str, content: &[u8]) -> Result<(), Refusal> {
-    if MANIFESTS.iter().any(|ending| name.ends_with(ending)) && !Dump::is_packed(content) {
+    let is_manifest = MANIFESTS.iter().any(|ending| name.ends_with(ending)) || Dump::has_wide_secret(content);
+    if is_manifest && !Dump::is_packed(content) {
         decode_marked(content).map_err(Refusal::NotText)?;
     }
     Ok(())
@@ -52,6 +53,7 @@ fn parse_if(name: &str, content: &[u8], is_candidate: fn(&str) -> bool) -> Resul
 
     let has = |words: [&str; 2]| words.iter().any(|word| text.contains(word));
     match Dump::read(name, content) {
+        Ok(Dump { unreadable_secret: Some(why), .. }) => Err(Refusal::NotText(why)),
         Ok(dump) => Ok(Some(dump)),
         Err(why) if has(["kind: Secret", "\"Secret"]) && has([" uid:", "\"uid\""]) => Err(Refusal::Damaged(why)),
         // A template, or a manifest with an error that the lesson is about.
