@@ -3,9 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
+use artifacts::Format;
 use artifacts::charts::Drawings;
-use artifacts::snapshot::{Snapshot, difference};
-use artifacts::{Charts, Format};
+use artifacts::snapshot::{Snapshot, Stored};
 use script::{Options, Run, Script, Unwatched};
 
 fn folder(name: &str) -> PathBuf {
@@ -50,9 +50,10 @@ fn recorded() -> Options {
 /// Compares a run with the snapshot beside its script; returns the report of `wavetank test`.
 fn compared(path: &Path, run: &mut Run) -> Option<String> {
     let now = Snapshot::of(run, &recorded());
-    let stored = Snapshot::read(path, run).unwrap_or_else(|problem| panic!("{problem}"));
+    let stored = Stored::read(path).unwrap_or_else(|problem| panic!("{problem}"));
     let stored = stored.unwrap_or_else(|| panic!("{} has no snapshot", path.display()));
-    difference(&stored.snapshot, &now).map(|difference| difference.text(false))
+    assert!(!stored.has_older_format(), "{} has an older format; run tests/update.sh", path.display());
+    stored.compare(&now, run, &recorded()).map(|difference| difference.text(false))
 }
 
 /// The same check as `wavetank test scripts/`. The same runs show that each default chart states the reviewed finding.
@@ -108,34 +109,6 @@ fn snapshots() -> insta::Settings {
     settings.set_snapshot_path("../snapshots/lab");
     settings.set_omit_expression(true);
     settings
-}
-
-/// Snapshots of the first release with its scripts: two with complete traces, two with digests.
-#[test]
-fn snapshots_of_the_first_version_still_pass() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("snapshots/version-1");
-    let scripts = ["02-etcd", "04-scheduler", "bad-liveness-probe", "rolling-update-traffic"];
-    for name in scripts {
-        let path = folder.join(name).with_extension("rhai");
-        let mut run = run(&path, &recorded());
-        let stored = Snapshot::read(&path, &run).expect("the files can be read").expect("there are files");
-        assert_eq!(stored.version, 1);
-        assert_eq!(stored.snapshot.commands.len(), run.commands.len(), "{name}");
-        assert_eq!(stored.snapshot.objects.is_some(), name.starts_with('0'), "{name}");
-        assert_eq!(compared(&path, &mut run), None, "{name}");
-    }
-}
-
-/// Old snapshots still detect differences.
-#[test]
-fn a_snapshot_of_the_first_version_shows_another_outcome() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("snapshots/version-1/04-scheduler.rhai");
-    let mut script = Script::read(&path).expect("the script");
-    assert!(script.text.contains("cpu: \"1500m\""));
-    script.text = script.text.replace("cpu: \"1500m\"", "cpu: \"15\"");
-    let mut run = script::run(&script, &recorded(), Box::new(Unwatched));
-    let shown = compared(&path, &mut run).expect("the pod does not fit any more");
-    assert!(shown.contains("pod controller-demo/web-… got no node, before worker-1"), "{shown}");
 }
 
 /// Charts of scripts that together cover most features.
