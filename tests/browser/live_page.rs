@@ -200,7 +200,8 @@ fn pieces_make_the_whole(browser: &mut Browser, cluster: &Cluster) {
     }
     assert_eq!(steps, walk(browser));
     click(browser, "#breaking summary");
-    cluster.ctl("go on");
+    click(browser, "#hold");
+    wait_for_text(browser, "#pace", "The cluster runs");
 }
 
 fn draws_charts(browser: &mut Browser, _: &Cluster) {

@@ -5,7 +5,7 @@ const TEMPOS = ["0.1x", "0.5x", "1x", "2x", "5x", "10x", "60x", "600x", "max"];
 const tempoText = (tempo) => (tempo === "max" ? "as fast as possible" : tempo.replace("x", "×"));
 
 function toggleCluster() {
-  return order(link.state.paused ? "go on" : "pause");
+  return order(link.state.paused ? "resume" : "pause");
 }
 
 // What moves stands still: the cluster, or what is played again of its past.
