@@ -84,7 +84,6 @@ impl KubeletEvent {
 
 /// An event of a pod: the end of a step, or a timer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[expect(clippy::manual_non_exhaustive, reason = "the hidden variant is sent, and does not stand for later ones")]
 pub enum PodEvent {
     Admitted,
     SandboxReady,

@@ -3,7 +3,7 @@
 //! The order of the lanes follows a change through the cluster: kubectl, API server, etcd, controllers, scheduler, one
 //! kubelet per node. Below the lanes, each pod has a bar. Time zero is the start of the script.
 //!
-//! An idle cluster still sends many requests. They would hide the interesting ones, so [`background`] work has no
+//! An idle cluster still sends many requests. They would hide the interesting ones, so background work has no
 //! spans: leases (node heartbeats, leader election), node status updates, and the writing of Event objects, which
 //! appear as ticks in the lanes of their sources instead. Events that repeat what a lane shows are left out as well:
 //! the scheduler's `Scheduled` and `FailedScheduling`, and the kubelets' normal ones about pods.

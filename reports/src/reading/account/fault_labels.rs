@@ -1,5 +1,5 @@
 //! Reads a fault from its label. This is the only reader of labels. It serves runs that have nothing better: a trace
-//! without its account, an account of an earlier version, and a fault that a Rust program has named itself.
+//! without its account, and an account of an earlier version.
 
 use std::collections::BTreeSet;
 
