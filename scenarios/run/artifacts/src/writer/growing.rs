@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::replace::copy_access;
 use super::staging::unused;
 use super::{WriteError, check};
 
@@ -37,14 +38,7 @@ fn create_instead(path: &Path, old: &Path) -> io::Result<File> {
     }
     let file = options.write(true).create_new(true).open(path)?;
     if let Some(old) = old {
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::{MetadataExt, fchown};
-            // Only root can give a file away; a member of the group can keep that.
-            let _ = fchown(&file, Some(old.uid()), Some(old.gid())).or_else(|_| fchown(&file, None, Some(old.gid())));
-        }
-        // Some file systems have no permissions.
-        let _ = file.set_permissions(old.permissions());
+        copy_access(&old, &file);
     }
     Ok(file)
 }

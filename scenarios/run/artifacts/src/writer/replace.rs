@@ -17,16 +17,36 @@ pub(super) fn fill_whole(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::R
     let path = if path.is_symlink() { path.canonicalize()? } else { path.to_path_buf() };
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
 
+    let old = fs::metadata(&path).ok().filter(fs::Metadata::is_file);
     #[cfg_attr(not(unix), expect(unused_mut, reason = "only Unix has modes"))]
     let mut options = AtomicWriteFile::options();
     #[cfg(unix)]
-    if path.exists() {
+    if old.is_some() {
+        use atomic_write_file::unix::OpenOptionsExt;
+        // The library would fail where a file system has no permissions, or where root may not give a file away.
+        options.preserve_mode(false).preserve_owner(false);
         // Others must not open the new file before it has the permissions of the old one.
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     }
-    let mut out = BufWriter::new(options.open(&path)?);
+    let file = options.open(&path)?;
+    if let Some(old) = old {
+        copy_access(&old, file.as_file());
+    }
+
+    let mut out = BufWriter::new(file);
     fill(&mut out)?;
     out.into_inner().map_err(io::IntoInnerError::into_error)?.commit()
+}
+
+/// Gives a new file the permissions and the owner of the one that it replaces, as far as the system allows.
+pub(super) fn copy_access(old: &fs::Metadata, new: &File) {
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::{MetadataExt, fchown};
+        // Only root can give a file away; a member of the group can keep that.
+        let _ = fchown(new, Some(old.uid()), Some(old.gid())).or_else(|_| fchown(new, None, Some(old.gid())));
+    }
+    let _ = new.set_permissions(old.permissions());
 }
 
 /// Whether the path is a device or a pipe, which cannot be replaced by renaming. `/dev/stdout` and `/dev/fd/1` stand
