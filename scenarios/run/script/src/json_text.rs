@@ -2,6 +2,7 @@
 //!
 //! Rhai's own functions write strings as Rust does (`\u{200d}`), and read texts that are not JSON.
 
+use inputs::files::decode_lossy;
 use rhai::{Array, Dynamic, Engine, Map};
 use serde_json::{Number, Value};
 
@@ -51,7 +52,8 @@ fn of_map(map: &Map) -> Value {
 }
 
 pub(super) fn parse(text: &str) -> Fallible<Dynamic> {
-    match serde_json::from_str::<Value>(text) {
+    // The output of `cat` has the bytes of a file, with its byte-order mark.
+    match serde_json::from_str::<Value>(&decode_lossy(text.as_bytes())) {
         Ok(value) => Ok(to_script(&value)),
         Err(problem) => Err(Problem::new(format!("`parse_json` is given text that is not JSON: {problem}")).into()),
     }
@@ -112,6 +114,11 @@ mod tests {
         let value: Value = serde_json::from_str(&text).unwrap();
         assert_eq!((&value["a"], &value["c"], &value["d"]), (&Value::Null, &"ü".into(), &serde_json::json!([7, 7])));
         assert!(value["b"].is_string() && value["e"][0].is_string());
+    }
+
+    #[test]
+    fn a_byte_order_mark_is_no_part_of_the_text() {
+        assert_eq!(parse("\u{feff}7").unwrap().as_int(), Ok(7));
     }
 
     #[test]
