@@ -43,7 +43,7 @@ const MISTAKES: [(&str, &str, &str); 42] = [
     ("test deploy", "there is no script", "`wavetank new --tests-for deploy`"),
     ("new deploy/", "does not use them", "`wavetank new --tests-for deploy/`"),
     ("run typo/lab.rhai", "wavetank.toml:2: invalid TOML", "must be quoted"),
-    ("run broken.rhai", "broken.rhai:2", "`;` is missing"),
+    ("run broken.rhai", "broken.rhai:1", "`;` is missing"),
     ("why pod web-0", "there is no run", "`wavetank run SCRIPT`"),
     ("why pod/web-0", "there is no run", "`wavetank run SCRIPT`"),
 ];

@@ -132,7 +132,7 @@ fn each_fault_says_what_it_has_done() -> Result<(), Error> {
         faults.restart("node/worker-3")?,
         faults.add_node(&json!({"name": "worker-4"}))?,
     ];
-    insta::assert_snapshot!(said.join("\n"), @"");
+    insta::assert_snapshot!(said.join("\n"));
 
     cluster.run_for(30 * second);
     assert_eq!(cluster.list::<Node>("nodes")?.len(), 4);
@@ -152,7 +152,7 @@ fn a_fault_with_an_impossible_value_is_refused() -> Result<(), Error> {
         faults.fail_requests("deployment/web", 0.5, 200),
         faults.registry_fault(None, RegistryFault::Slow(0)),
     ];
-    insta::assert_snapshot!(refused.map(|result| result.unwrap_err().to_string()).join("\n"), @"");
+    insta::assert_snapshot!(refused.map(|result| result.unwrap_err().to_string()).join("\n"));
     assert!(cluster.account().faults.is_empty());
     Ok(())
 }

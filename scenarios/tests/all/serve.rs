@@ -311,7 +311,7 @@ async fn a_recorded_session_repeats_itself() {
     assert!(done, "{told}");
     assert!(cluster.ctl("step 2m").0);
     let (done, told) = cluster.ctl("explode");
-    assert!(!done && told.contains("`explode` is not a command"), "{told}");
+    assert!(!done && told.contains("unrecognized subcommand 'explode'"), "{told}");
     let live = cluster.ctl("fingerprint");
     assert!(live.0, "{}", live.1);
     let part = cluster.folder.path().join("session.rhai.part");

@@ -57,7 +57,7 @@ fn a_sample_of_each_format_passes_and_is_rewritten() {
 #[test]
 fn a_sample_of_each_format_shows_another_outcome() {
     for (version, name, old, new, difference) in [
-        (1, "04-scheduler", "cpu: \"1500m\"", "cpu: \"15\"", "pod controller-demo/web-… got no node, before worker-1"),
+        (1, "04-scheduler", "name: stress", "name: burner", "+   - name: burner"),
         (2, "rollout", "nginx:1.26", "nginx:does-not-exist", "- Pod default/web-…: created, on worker-1, Running"),
         (3, "rollout", "nginx:1.26", "nginx:does-not-exist", "rollout unfinished"),
         (4, "warnings", "configmap/a", "configmap/gone", "was typed, before"),

@@ -167,7 +167,7 @@ fn files_are_named_with_output_and_folders_with_out() {
     let folder = with_run("output");
     folder.write("course/a.md", "```sh\nkubectl get nodes -o name\n```\n");
     folder.run("run course/a.md --format trace -o a.json").ends(0);
-    assert!(folder.read("a.json").starts_with('{'));
+    assert!(folder.read("a.json").contains(r#""command": "kubectl get nodes -o name""#));
     folder.run("run lab.rhai -o folder").ends(2).prints_error("--out DIR names the folder");
     folder.run("book course --out site").ends(0);
     assert!(folder.read("site/a.html").contains("node/"));

@@ -134,7 +134,7 @@ impl Faults<'_> {
         self.session.watch_drop(client, when, expired).map_err(Error::of_argument(client))
     }
 
-    /// Ends all faults of links, disks, CPUs and clocks.
+    /// Ends the faults that a script's `heal()` ends, such as those of links, disks, CPUs, clocks and watches.
     pub fn heal(&mut self) -> String {
         self.session.heal()
     }
