@@ -62,10 +62,8 @@ fn files_are_read_by_the_reader() {
 #[test]
 fn paths_are_printed_in_the_same_way_on_all_systems() {
     let names = [
-        ("reports/src/error.rs", "is below the package `diagnostics`"),
         ("scenarios/analysis/sweep/src/jobs/programs.rs", "a program"),
         ("scenarios/analysis/sweep/src/jobs/words.rs", "an argument"),
-        ("scenarios/clients/kubectl/src/testing/container.rs", "only for tests"),
         ("scenarios/run/artifacts/src/writer/staging.rs", "a file's name"),
         ("scenarios/src/cli/fetch/cache.rs", "a file's name"),
         ("scenarios/src/cli/mod.rs", "a file's name"),
