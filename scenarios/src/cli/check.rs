@@ -254,8 +254,10 @@ impl CheckArgs {
     /// The manifests of the change, and the objects of `--delete`.
     fn read_proposal(&self, files: &Environment, cluster: &Cluster) -> Result<Proposal, CommandError> {
         let reader = cluster.change_reader();
-        let mut proposal = Proposal::default();
-        proposal.base = files.before.as_ref().map(|before| reader.to_side(before)).transpose()?;
+        let mut proposal = Proposal {
+            base: files.before.as_ref().map(|before| reader.to_side(before)).transpose()?,
+            ..Proposal::default()
+        };
         if let Some(after) = &files.after {
             proposal.manifests = reader.to_side(after)?;
         }

@@ -271,8 +271,7 @@ fn node_steps<'a>(nodes: impl Iterator<Item = (&'a str, usize)>, prefix: &str) -
 /// exist is a manifest. `namespace` is that of documents without one.
 pub fn read(path: &Path, nodes: &Nodes, namespace: Option<&str>) -> Result<String, QuestionError> {
     let file = PatchFile::read(path, nodes, namespace)?;
-    let mut change = change::Change::default();
-    change.patches = file.patches;
+    let change = change::Change { patches: file.patches, ..change::Change::default() };
     let patches = if change.patches.is_empty() { String::new() } else { apply_change(&change) };
     Ok([&file.node_steps, &patches, SETTLE].concat())
 }

@@ -139,17 +139,19 @@ fn list_evidence<'a>(
 
 fn select_change(whole: &Change, kept: &BTreeSet<Subject>) -> Change {
     let select = |all: &[Value]| all.iter().filter(|it| kept.contains(&subject(it))).cloned().collect();
-    let mut part = Change::default();
-    part.base = select(&whole.base);
-    part.manifests = select(&whole.manifests);
-    part.provided = select(&whole.provided);
-    part.deleted = whole.deleted.clone();
-    part.objections = whole.objections.clone();
-    part.not_judged = whole.not_judged.clone();
-    part.noted = whole.noted.clone();
-    part.written = whole.written.clone();
-    part.links = whole.links.clone();
-    part.releases = whole.releases.clone();
+    let mut part = Change {
+        base: select(&whole.base),
+        manifests: select(&whole.manifests),
+        provided: select(&whole.provided),
+        deleted: whole.deleted.clone(),
+        objections: whole.objections.clone(),
+        not_judged: whole.not_judged.clone(),
+        noted: whole.noted.clone(),
+        written: whole.written.clone(),
+        links: whole.links.clone(),
+        releases: whole.releases.clone(),
+        ..Change::default()
+    };
     part.releases.iter_mut().for_each(|release| release.objects.retain(|who| kept.contains(who)));
     part
 }

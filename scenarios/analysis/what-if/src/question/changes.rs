@@ -73,8 +73,7 @@ impl ChangeReader {
         }
 
         let rendered = self.render(&[path.into()])?;
-        let mut proposal = Proposal::default();
-        proposal.manifests = expect_objects(self.to_side(&rendered)?, path)?;
+        let proposal = Proposal { manifests: expect_objects(self.to_side(&rendered)?, path)?, ..Proposal::default() };
 
         let is_file = !saved_cluster::is_standard_input(path) && UserFiles::real().has_file(path);
         let is_plain = |it: &render::Object| {
@@ -91,8 +90,7 @@ impl ChangeReader {
 
 impl ChangeQuestion {
     fn deleting(objects: Side) -> Self {
-        let mut proposal = Proposal::default();
-        proposal.deleted = objects;
+        let proposal = Proposal { deleted: objects, ..Proposal::default() };
         ChangeQuestion { proposal, plain_file: None }
     }
 

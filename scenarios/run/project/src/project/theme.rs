@@ -17,11 +17,12 @@ const MAX_FONT: u64 = 64 << 20;
 impl ProjectFile {
     /// `further` supplies the letters that its typeface lacks.
     pub fn theme(&self, further: Fonts) -> Result<Theme, ProjectError> {
-        let mut style = Style::default();
-        style.colors = self.palette("colors")?;
-        style.dark_colors = self.palette("dark_colors")?;
-        style.typeface = self.typeface()?;
-        style.words = self.words()?;
+        let style = Style {
+            colors: self.palette("colors")?,
+            dark_colors: self.palette("dark_colors")?,
+            typeface: self.typeface()?,
+            words: self.words()?,
+        };
         Ok(Theme::light().with_fonts(further).with_style(style))
     }
 

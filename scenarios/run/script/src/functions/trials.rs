@@ -228,8 +228,7 @@ fn drain_all_workers(call: &Call<'_>) -> Fallible<()> {
         pass_to(call, now(call) + MINUTE)?;
         nodes.iter().try_for_each(|node| add_node(call, json!({"like": node}), "new").map(drop))
     };
-    let mut options = DrainSpec::default();
-    options.only_label = label_pods_to_drain(call)?;
+    let options = DrainSpec { only_label: label_pods_to_drain(call)?, ..DrainSpec::default() };
     drop(drain(call, &nodes, &options, replace)?);
     settle(call).map(drop)
 }

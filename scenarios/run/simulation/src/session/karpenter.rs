@@ -171,8 +171,7 @@ impl Disruption {
         let (left, gone): (Vec<String>, Vec<String>) =
             self.nodes.into_iter().partition(|node| Karpenter::of(session).has_node(node));
         for (node, _) in memory.list_removals() {
-            let mut spec = DrainSpec::default();
-            spec.protected_by = Some(DO_NOT_DISRUPT.to_owned());
+            let spec = DrainSpec { protected_by: Some(DO_NOT_DISRUPT.to_owned()), ..DrainSpec::default() };
             Drains::begin(session, &[node], spec).give_up(session, node);
         }
         for node in left.into_iter().filter(|node| memory.find_removal(node).is_none()) {

@@ -252,15 +252,16 @@ impl Losses {
         let effect = Effect::LosesRequests { ports: ports.into_iter().collect() };
         let mut finding = amount.periods.finding(who, effect, cause.list_reasons(inventory, who));
 
-        let mut requests = LostRequests::default();
-        requests.percent = amount.to_percent();
-        requests.seconds_down = seconds(amount.down);
-        requests.service = service;
-        requests.through = through;
-        requests.down_of_all_causes = seconds(total.down);
-        requests.is_unavoidable = cause.is_unavoidable(finding.until_end);
-        requests.is_assumed = cause.is_assumed(inventory, who);
-        requests.of_all_causes = (total.to_percent(), seconds(total.periods.sum));
+        let requests = LostRequests {
+            percent: amount.to_percent(),
+            seconds_down: seconds(amount.down),
+            service,
+            through,
+            down_of_all_causes: seconds(total.down),
+            is_unavoidable: cause.is_unavoidable(finding.until_end),
+            is_assumed: cause.is_assumed(inventory, who),
+            of_all_causes: (total.to_percent(), seconds(total.periods.sum)),
+        };
 
         // The length of a gap mostly rests on assumed times, so a gap is an outage only if it never closes.
         let is_outage = if let Cause::Gap(_) = cause { amount.is_down_at_end } else { amount.down > 0 };

@@ -119,10 +119,12 @@ impl Reader<'_> {
         let is_name = |source: &&Value| source.as_str().is_some_and(|text| self.is_object_name(text));
         let (names, files): (Vec<&Value>, Vec<&Value>) = sources("delete").iter().partition(is_name);
 
-        let mut proposal = Proposal::default();
-        proposal.base = base.map(|base| self.to_side(&base)).transpose()?;
-        proposal.manifests = self.to_side(&self.render_all(sources("manifests"), &upgrading)?)?;
-        proposal.deleted = self.to_side(&self.render_all(files, &options)?)?;
+        let mut proposal = Proposal {
+            base: base.map(|base| self.to_side(&base)).transpose()?,
+            manifests: self.to_side(&self.render_all(sources("manifests"), &upgrading)?)?,
+            deleted: self.to_side(&self.render_all(files, &options)?)?,
+            ..Proposal::default()
+        };
         for name in names.into_iter().filter_map(Value::as_str) {
             proposal.deleted.objects.push(self.find_object(session, name)?);
         }
