@@ -75,7 +75,7 @@ fn write_profile_flag(profile: &str) -> Result<String, CommandError> {
 /// Returns the words that name this cluster.
 fn write_deployments(nodes: usize) -> Result<String, CommandError> {
     writer::write(Path::new("apps.yaml"), (1..=nodes * 23 / 5).map(deployment).collect::<String>())?;
-    Ok(format!("--cluster apps.yaml --nodes {nodes}"))
+    Ok(format!("apps.yaml --nodes {nodes}"))
 }
 
 struct App {
