@@ -66,4 +66,3 @@ fn a_heatmap_shows_every_node_it_is_given_and_marks_the_chosen_one() {
         );
     }
 }
-

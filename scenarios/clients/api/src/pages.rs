@@ -7,7 +7,6 @@ use base64::DecodeError;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use serde_json::{Value, json};
 
-
 const VERSION: &str = "meta.k8s.io/v1";
 const EXPIRED: &str = "The provided continue parameter is too old to display a consistent list result. You can start a \
                        new list without the continue parameter, or use the continue token in this response to retrieve \
@@ -68,8 +67,8 @@ impl Token {
             _ => InvalidToken::Base64(text.len().saturating_sub(1)),
         })?;
         let content = String::from_utf8_lossy(&content);
-        let token: Value =
-            serde_json::from_str(&content).map_err(|error| InvalidToken::Json(go::json::syntax_error(&error, &content)))?;
+        let token: Value = serde_json::from_str(&content)
+            .map_err(|error| InvalidToken::Json(go::json::syntax_error(&error, &content)))?;
         let text = |field: &str| token[field].as_str().unwrap_or_default();
         match token["rv"].as_i64().unwrap_or(0) {
             _ if text("v") != VERSION => Err(InvalidToken::Version(text("v").to_owned())),
