@@ -157,13 +157,16 @@ impl Check<'_> {
     /// A test passes with whatever its snapshot has, and `fewest 0` is easy to miss there.
     fn warn_of_outages(&mut self, run: &Run) {
         let Some(account) = run.session.as_ref().map(|session| session.account()) else { return };
-        let has_run = |workload: &&Workload| workload.pods.changes().iter().any(|(_, pods)| pods.available > 0);
-        let down = account.workloads.iter().filter(has_run).filter(|it| it.downtime(account.end) > Some(0));
+        let has_started = |workload: &&Workload| workload.pods.changes().iter().any(|(_, pods)| pods.available > 0);
+        let down = account.workloads.iter().filter(|workload| workload.downtime(account.end) > Some(0));
+        let (interrupted, never_started): (Vec<&Workload>, Vec<&Workload>) = down.partition(has_started);
 
-        let down = names(down.map(|workload| workload.subject.to_string()));
-        if !down.is_empty() {
-            let path = self.test.path.to_text();
-            self.trial.warnings.push(format!("{path}: the recorded run has an outage: no pod of {down} was available"));
+        let path = self.test.path.to_text();
+        for (workloads, how) in [(never_started, "ever became available"), (interrupted, "was available")] {
+            if !workloads.is_empty() {
+                let down = names(workloads.iter().map(|workload| workload.subject.to_string()));
+                self.trial.warnings.push(format!("{path}: the recorded run has an outage: no pod of {down} {how}"));
+            }
         }
     }
 
