@@ -9,19 +9,14 @@ use simulation::session::Nanos;
 use wavetank_reports::canvas::Scene;
 
 use crate::effects::NoEffect;
-use crate::errors::Place;
 
 #[derive(Clone, Debug, Default)]
 pub struct Outline {
     pub parts: Vec<Part>,
-    /// The texts of the script and its modules. This field and the next six are filled only if states are recorded.
+    /// The texts of the script and its modules. This field and the next four are filled only if states are recorded.
     pub sources: Vec<String>,
     /// The files that it has read.
     pub inputs: Vec<PathBuf>,
-    /// Where each of the run's commands is in the script.
-    pub command_places: Vec<Place>,
-    /// The indexes of the commands whose output the script reads.
-    pub read_commands: BTreeSet<usize>,
     pub times: ScriptTimes,
     pub generated: Generated,
     /// The revision of etcd up to which `generated` has the values of objects.

@@ -33,7 +33,6 @@ use crate::outline::Outline;
 use crate::page::{self, PageRun};
 use crate::parsed::Parsed;
 use crate::plans::{Globals, Plans};
-use crate::reading::outputs;
 use crate::script::Script;
 use crate::typed::Typed;
 use crate::values::{Cluster, Handle};
@@ -159,7 +158,6 @@ fn run_shared(shared: &Shared, script: &Script, kept: Kept<'_>) -> Run {
 
     if let Some(record) = inputs {
         run.outline.sources = imports::lock(&texts).values().cloned().collect();
-        run.outline.read_commands = outputs::find_read(&imports::lock(&texts), &run.outline.command_places);
         run.outline.inputs = record.inputs().into_values().map(|input| input.real).collect();
     }
     run

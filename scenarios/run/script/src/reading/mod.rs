@@ -14,7 +14,6 @@ pub(super) mod calls;
 pub(super) mod chains;
 pub(super) mod due_checks;
 pub(super) mod effects;
-pub(super) mod outputs;
 mod predicate;
 #[cfg(test)]
 mod script_tests;
