@@ -80,7 +80,10 @@ pub struct Part {
 pub enum Item {
     Mark(String),
     /// A fault, traffic, a load or a controller begins or ends.
-    Action(String),
+    Action {
+        kind: ActionKind,
+        text: String,
+    },
     /// A trial that the script defines, by its name. It takes the place of its commands.
     OwnTrial(String),
     /// Its index in the run's commands.
@@ -94,6 +97,20 @@ pub enum Item {
         target: String,
         index: usize,
     },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ActionKind {
+    /// It may change what the cluster does.
+    Change,
+    /// A stream of requests is stopped.
+    EndOfTraffic,
+}
+
+impl Item {
+    pub(crate) fn change(text: String) -> Self {
+        Item::Action { kind: ActionKind::Change, text }
+    }
 }
 
 impl Outline {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use regex::Regex;
-use script::outline::{Attempted, Item};
+use script::outline::{ActionKind, Attempted, Item};
 use script::{Options, Run};
 use simulation::session::Session;
 use wavetank_reports::account::Nanos;
@@ -38,13 +38,15 @@ pub(super) fn steps(
             continue;
         }
         let (entry, original) = origins.entry(run, &part.item);
+        let effect = effect(&part.item, &entry);
         if !part.is_in_copy {
             // Count every attempt of a poll as a wait, so that the number of attempts does not change where steps
             // begin.
-            division.advance(if attempt.is_some() { Effect::Waits } else { effect(&entry) }, part.began, part.ended);
+            division.advance(if attempt.is_some() { Effect::Waits } else { effect }, part.began, part.ended);
         }
         let step = division.current();
         step.has_own_trial |= matches!(part.item, Item::OwnTrial(_));
+        step.has_action |= matches!(entry, Entry::Action(_)) && effect != Effect::Reads;
         step.looked_up.extend(origins.find_looked_up(&entry));
         if !matches!(entry, Entry::Mark(_)) {
             step.originals.insert(step.entries.len(), original);
@@ -71,11 +73,11 @@ pub(super) fn join_sources(run: &Run, options: &Options) -> String {
     Vec::from_iter(run.outline.sources.iter().cloned().chain(settings)).join("\n")
 }
 
-pub(super) fn effect(entry: &Entry) -> Effect {
+fn effect(item: &Item, entry: &Entry) -> Effect {
     match entry {
         Entry::Command(command) => command_line::effect(&command.line),
         // Requests that are under way belong to the step that has sent them.
-        Entry::Action(text) if text.starts_with("traffic ") && text.ends_with(" stops") => Effect::Reads,
+        Entry::Action(_) if matches!(item, Item::Action { kind: ActionKind::EndOfTraffic, .. }) => Effect::Reads,
         Entry::Action(_) => Effect::Changes,
         Entry::Mark(_) | Entry::Value { .. } => Effect::Reads,
     }
@@ -179,7 +181,7 @@ impl<'a> Origins<'a> {
 
         match item {
             Item::Mark(text) => (Entry::Mark(hide(&self.masks.mark_with_times(&one_line(text)))), Original::default()),
-            Item::Action(text) => {
+            Item::Action { text, .. } => {
                 let text = one_line(text.trim_start_matches(['↯', '⇉', ' ']));
                 action(self.masks.mark(&self.without_nodes(&text, &text)))
             }

@@ -17,6 +17,8 @@ pub(super) struct Step {
     pub originals: BTreeMap<usize, Original>,
     /// Whether a trial of the script's own hides its commands.
     pub has_own_trial: bool,
+    /// Whether it has an action that may change what the cluster does.
+    pub has_action: bool,
     /// In the last step: the Services of the run, each with the workloads that it selects.
     pub services: Vec<(String, Vec<String>)>,
 }

@@ -146,7 +146,7 @@ pub(super) fn wait_for_jobs(call: &Call<'_>, handle: JobsHandle) -> Fallible<Dyn
     if left > 0 {
         name_stuck_jobs(call, handle)?;
         // A snapshot then differs from that of a run in which all jobs end.
-        borrow(call.host).add_to_outline(Item::Action(outcome.clone()));
+        borrow(call.host).add_to_outline(Item::change(outcome.clone()));
     }
     if left > 0 && timeout.is_none() {
         let problem = Problem::new(format!("{outcome}, and no job has had a node for {}", short(PATIENCE)));

@@ -14,6 +14,7 @@ use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::clusters::ClusterNumber;
 use crate::host::{Shared, borrow};
+use crate::outline::ActionKind;
 
 /// A stream of requests as a value of a script.
 #[derive(Clone, Copy, Debug)]
@@ -198,7 +199,7 @@ pub(super) fn stop(call: &Call<'_>, handle: TrafficHandle) -> Fallible<Dynamic> 
     }
     session.stop_traffic(handle.number);
     let name = session.flows().get(handle.number).map(|flow| flow.spec.name.to_string()).unwrap_or_default();
-    host.say(Kind::Fault, &format!("⇉ traffic {name} stops"))?;
+    host.say_action(ActionKind::EndOfTraffic, &format!("⇉ traffic {name} stops"))?;
     Ok(Dynamic::UNIT)
 }
 

@@ -94,7 +94,7 @@ fn run_built_in_trial(call: &Call<'_>) -> Fallible<Dynamic> {
         host.say(Kind::Note, &format!("Trial: {}", trial.name()))?;
         // The outcome of this trial counts more nodes than the script has created.
         let remark = if trial == Trial::MassDrain { ": all workers drain, and a new node joins for each" } else { "" };
-        host.add_to_outline(Item::Action(format!("trial {}{remark}", trial.name())));
+        host.add_to_outline(Item::change(format!("trial {}{remark}", trial.name())));
         host.outline.parts.len() - 1
     };
 

@@ -186,7 +186,7 @@ impl Host {
     fn judge_traces(&mut self) {
         let Some(recorder) = self.session.as_ref().and_then(|session| session.recorder()) else { return };
         // The cluster runs on for the snapshot, so what the script does last may still fill a trace.
-        let acts = |item: &Item| matches!(item, Item::Command(_) | Item::Action(_));
+        let acts = |item: &Item| matches!(item, Item::Command(_) | Item::Action { .. });
         let last_action = self.outline.parts.iter().rposition(|part| acts(&part.item) && part.ended == self.now());
         for (part, place) in std::mem::take(&mut self.effects.traces) {
             if let Some(Item::Trace { target, index }) = self.outline.parts.get(part).map(|part| &part.item)

@@ -62,7 +62,7 @@ use crate::interrupt;
 use crate::measured::Measured;
 use crate::notices::Noticing;
 use crate::options::{Options, Watcher};
-use crate::outline::{Item, Outline, Part};
+use crate::outline::{ActionKind, Item, Outline, Part};
 use crate::page::{Following, readable};
 use crate::reading::Reading;
 use crate::typed::CommandLog;
@@ -426,9 +426,15 @@ impl Host {
     /// Adds text to the transcript, at the current virtual time.
     pub fn say(&mut self, kind: Kind, text: &str) -> Fallible<()> {
         if kind == Kind::Fault {
-            self.add_to_outline(Item::Action(text.to_owned()));
+            return self.say_action(ActionKind::Change, text);
         }
         self.say_at(self.now(), kind, text, matches!(kind, Kind::Command | Kind::Output | Kind::Wait))
+    }
+
+    /// Adds an action to the outline and to the transcript.
+    pub fn say_action(&mut self, kind: ActionKind, text: &str) -> Fallible<()> {
+        self.add_to_outline(Item::Action { kind, text: text.to_owned() });
+        self.say_at(self.now(), Kind::Fault, text, false)
     }
 
     fn say_at(&mut self, at: Nanos, kind: Kind, text: &str, is_foreground: bool) -> Fallible<()> {

@@ -55,7 +55,7 @@ fn apply_change(call: &Call<'_>) -> Fallible<Dynamic> {
         let host = &mut *borrow(call.host);
         host.session()?;
         let change = arguments::read_change(host, &keys)?;
-        host.add_to_outline(Item::Action("apply a change".to_owned()));
+        host.add_to_outline(Item::change("apply a change".to_owned()));
         (change, host.outline.parts.len() - 1)
     };
 
