@@ -16,6 +16,7 @@
 //! - [`pod_network`]: settings of the network between pods.
 //! - [`curve`]: load over time. [`custom_metrics`]: the values that a metrics adapter gives to autoscalers.
 //! - [`trace`]: records of what happened, each with its cause. [`assumption`]: what a run has only assumed.
+//! - [`command`]: a command line of kubectl or etcdctl as a value.
 
 pub mod agent;
 pub mod api_clients;
@@ -25,6 +26,7 @@ pub mod backoff;
 mod call;
 pub mod capacity;
 pub mod client;
+pub mod command;
 pub mod component_probe;
 mod control_plane;
 pub mod controller_manager;

@@ -3,6 +3,8 @@
 //! Models: etcd v3.6.13 etcdctl/ctlv3/ctl.go, etcdctl/ctlv3/command/*_command.go, etcdutl/ctl.go,
 //! etcdutl/etcdutl/*_command.go. A command without a verb is known but not part of this program.
 
+use protocol::command::Effect::{self, Changes, Local, Reads};
+
 use super::Tool;
 use super::flags::Takes::{Bool, Duration, Int, List, Text, Uint};
 use super::flags::{Flag, Parsed, flag};
@@ -13,12 +15,21 @@ use super::{check, endpoint, fixed_responses, kv, lease, lock, maintenance, memb
 pub(crate) struct Command {
     /// Such as `lease grant`.
     pub name: &'static str,
+    pub effect: Effect,
+    /// Whether it usually runs until it is stopped.
+    pub is_endless: bool,
     /// Its arguments, as the usage text shows them.
     pub arguments: &'static str,
     pub short: &'static str,
     pub flags: &'static [Flag],
     /// `None`: known, but not simulated.
     pub run: Option<Verb>,
+}
+
+impl Command {
+    const fn endless(self) -> Command {
+        Command { is_endless: true, ..self }
+    }
 }
 
 pub(crate) type Verb = fn(&mut Session, &Parsed) -> Step<()>;
@@ -43,16 +54,17 @@ pub(crate) enum Target {
 
 const fn command(
     name: &'static str,
+    effect: Effect,
     arguments: &'static str,
     short: &'static str,
     flags: &'static [Flag],
     run: Verb,
 ) -> Command {
-    Command { name, arguments, short, flags, run: Some(run) }
+    Command { name, effect, is_endless: false, arguments, short, flags, run: Some(run) }
 }
 
 const fn absent(name: &'static str, arguments: &'static str, short: &'static str, flags: &'static [Flag]) -> Command {
-    Command { name, arguments, short, flags, run: None }
+    Command { name, effect: Effect::Unknown, is_endless: false, arguments, short, flags, run: None }
 }
 
 const CLUSTER: &[Flag] = &[flag("cluster", Bool, "false", "use all endpoints from the cluster member list")];
@@ -81,11 +93,11 @@ const GROUPS: &[Group] = &[
 
 /// etcdctl's commands, in the order of its help.
 const COMMANDS: &[Command] = &[
-    command("alarm disarm", "", "Disarms all alarms", &[], maintenance::alarm_disarm),
-    command("alarm list", "", "Lists all alarms", &[], maintenance::alarm_list),
+    command("alarm disarm", Changes, "", "Disarms all alarms", &[], maintenance::alarm_disarm),
+    command("alarm list", Reads, "", "Lists all alarms", &[], maintenance::alarm_list),
     absent("auth disable", "", "Disables authentication", &[]),
     absent("auth enable", "", "Enables authentication", &[]),
-    command("auth status", "", "Returns authentication status", &[], fixed_responses::auth_status),
+    command("auth status", Reads, "", "Returns authentication status", &[], fixed_responses::auth_status),
     absent(
         "check datascale",
         "[options]",
@@ -104,6 +116,7 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "check perf",
+        Changes,
         "[options]",
         "Check the performance of the etcd cluster",
         &[
@@ -121,6 +134,7 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "compaction",
+        Changes,
         "[options] <revision>",
         "Compacts the event history in etcd",
         &[flag("physical", Bool, "false", "'true' to wait for compaction to physically remove all old revisions")],
@@ -129,6 +143,7 @@ const COMMANDS: &[Command] = &[
     absent("completion", "[bash|zsh|fish|powershell]", "Generate completion script", &[]),
     command(
         "defrag",
+        Changes,
         "",
         "Defragments the storage of the etcd members with given endpoints",
         CLUSTER,
@@ -136,6 +151,7 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "del",
+        Changes,
         "[options] <key> [range_end]",
         "Removes the specified key or range of keys [key, range_end)",
         kv::DEL_FLAGS,
@@ -145,6 +161,7 @@ const COMMANDS: &[Command] = &[
     absent("downgrade enable", "<TARGET_VERSION>", "Start a downgrade action to cluster", &[]),
     command(
         "downgrade validate",
+        Reads,
         "<TARGET_VERSION>",
         "Validate downgrade capability before starting downgrade",
         &[],
@@ -152,13 +169,16 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "elect",
+        Changes,
         "<election-name> [proposal]",
         "Observes and participates in leader election",
         &[Flag { name: "listen", short: "l", takes: Bool, default: "false", usage: "observation mode" }],
         lock::elect,
-    ),
+    )
+    .endless(),
     command(
         "endpoint hashkv",
+        Reads,
         "",
         "Prints the KV history hash for each endpoint in --endpoints",
         &[flag("rev", Int(64), "0", "maximum revision to hash (default: latest revision)")],
@@ -166,6 +186,7 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "endpoint health",
+        Reads,
         "",
         "Checks the healthiness of endpoints specified in `--endpoints` flag",
         &[],
@@ -173,16 +194,18 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "endpoint status",
+        Reads,
         "",
         "Prints out the status of endpoints specified in `--endpoints` flag",
         &[],
         endpoint::status,
     ),
-    command("get", "[options] <key> [range_end]", "Gets the key or a range of keys", kv::GET_FLAGS, kv::get),
+    command("get", Reads, "[options] <key> [range_end]", "Gets the key or a range of keys", kv::GET_FLAGS, kv::get),
     absent("help", "[command]", "Help about any command", &[]),
-    command("lease grant", "<ttl>", "Creates leases", &[], lease::grant),
+    command("lease grant", Changes, "<ttl>", "Creates leases", &[], lease::grant),
     command(
         "lease keep-alive",
+        Changes,
         "[options] <leaseID>",
         "Keeps leases alive (renew)",
         &[flag(
@@ -192,11 +215,13 @@ const COMMANDS: &[Command] = &[
             "Resets the keep-alive time to its original value and cobrautl.Exits immediately",
         )],
         lease::keep_alive,
-    ),
-    command("lease list", "", "List all active leases", &[], lease::list),
-    command("lease revoke", "<leaseID>", "Revokes leases", &[], lease::revoke),
+    )
+    .endless(),
+    command("lease list", Reads, "", "List all active leases", &[], lease::list),
+    command("lease revoke", Changes, "<leaseID>", "Revokes leases", &[], lease::revoke),
     command(
         "lease timetolive",
+        Reads,
         "<leaseID> [options]",
         "Get lease information",
         &[flag("keys", Bool, "false", "Get keys attached to this lease")],
@@ -204,11 +229,13 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "lock",
+        Changes,
         "<lockname> [exec-command arg1 arg2 ...]",
         "Acquires a named lock",
         &[flag("ttl", Int(64), "10", "timeout for session")],
         lock::lock,
-    ),
+    )
+    .endless(),
     absent(
         "make-mirror",
         "[options] <destination>",
@@ -254,6 +281,7 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "member add",
+        Changes,
         "<memberName> [options]",
         "Adds a member into the cluster",
         &[
@@ -264,15 +292,24 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "member list",
+        Reads,
         "",
         "Lists all members in the cluster",
         &[flag("consistency", Text, "l", "Linearizable(l) or Serializable(s)")],
         member::list,
     ),
-    command("member promote", "<memberID>", "Promotes a non-voting member in the cluster", &[], member::promote),
-    command("member remove", "<memberID>", "Removes a member from the cluster", &[], member::remove),
+    command(
+        "member promote",
+        Changes,
+        "<memberID>",
+        "Promotes a non-voting member in the cluster",
+        &[],
+        member::promote,
+    ),
+    command("member remove", Changes, "<memberID>", "Removes a member from the cluster", &[], member::remove),
     command(
         "member update",
+        Changes,
         "<memberID> [options]",
         "Updates a member in the cluster",
         &[peer_urls("comma separated peer URLs for the updated member.")],
@@ -280,6 +317,7 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "move-leader",
+        Changes,
         "<transferee-member-id>",
         "Transfers leadership to another etcd cluster member.",
         &[],
@@ -287,6 +325,7 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "put",
+        Changes,
         "[options] <key> <value> (<value> can also be given from stdin)",
         "Puts the given key into the store",
         kv::PUT_FLAGS,
@@ -309,7 +348,7 @@ const COMMANDS: &[Command] = &[
             flag("prefix", Bool, "false", "grant a prefix permission"),
         ],
     ),
-    command("role list", "", "Lists all roles", &[], fixed_responses::empty_list),
+    command("role list", Reads, "", "Lists all roles", &[], fixed_responses::empty_list),
     absent(
         "role revoke-permission",
         "<role name> <key> [endkey]",
@@ -326,12 +365,13 @@ const COMMANDS: &[Command] = &[
     ),
     command(
         "snapshot save",
+        Reads,
         "<filename>",
         "Stores an etcd node backend snapshot to a given file",
         &[],
         maintenance::snapshot_save,
     ),
-    command("txn", "[options]", "Txn processes all the requests in one transaction", txn::FLAGS, txn::txn),
+    command("txn", Changes, "[options]", "Txn processes all the requests in one transaction", txn::FLAGS, txn::txn),
     absent(
         "user add",
         "<user name or user:password> [options]",
@@ -350,7 +390,7 @@ const COMMANDS: &[Command] = &[
         &[flag("detail", Bool, "false", "Show permissions of roles granted to the user")],
     ),
     absent("user grant-role", "<user name> <role name>", "Grants a role to a user", &[]),
-    command("user list", "", "Lists all users", &[], fixed_responses::empty_list),
+    command("user list", Reads, "", "Lists all users", &[], fixed_responses::empty_list),
     absent(
         "user passwd",
         "<user name> [options]",
@@ -358,14 +398,16 @@ const COMMANDS: &[Command] = &[
         &[flag("interactive", Bool, "true", "If true, read password from stdin instead of interactive terminal")],
     ),
     absent("user revoke-role", "<user name> <role name>", "Revokes a role from a user", &[]),
-    command("version", "", "Prints the version of etcdctl", &[], version),
+    command("version", Local, "", "Prints the version of etcdctl", &[], version),
     command(
         "watch",
+        Reads,
         "[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
         "Watches events stream on keys or prefixes",
         watch::FLAGS,
         watch::watch,
-    ),
+    )
+    .endless(),
 ];
 
 /// etcdctl's global flags.
@@ -435,6 +477,7 @@ const UTIL_COMMANDS: &[Command] = &[
     absent("completion", "[bash|zsh|fish|powershell]", "Generate completion script", &[]),
     command(
         "defrag",
+        Changes,
         "",
         "Defragments the storage of the etcd",
         &[flag("data-dir", Text, "", "Required. Defragments a data directory not in use by etcd.")],
@@ -442,6 +485,7 @@ const UTIL_COMMANDS: &[Command] = &[
     ),
     command(
         "hashkv",
+        Local,
         "<filename>",
         "Prints the KV history hash of a given file",
         &[flag("rev", Int(64), "0", "maximum revision to hash (default: latest revision)")],
@@ -470,6 +514,7 @@ const UTIL_COMMANDS: &[Command] = &[
     ),
     command(
         "snapshot restore",
+        Changes,
         "<filename> --data-dir {output dir} [options]",
         "Restores an etcd member snapshot to an etcd directory",
         util_commands::RESTORE_FLAGS,
@@ -477,12 +522,13 @@ const UTIL_COMMANDS: &[Command] = &[
     ),
     command(
         "snapshot status",
+        Local,
         "<filename>",
         "Gets backend snapshot status of a given file",
         &[],
         util_commands::snapshot_status,
     ),
-    command("version", "", "Prints the version of etcdutl", &[], version),
+    command("version", Local, "", "Prints the version of etcdutl", &[], version),
 ];
 
 const UTIL_GLOBALS: &[Flag] = &[WRITE_OUT];

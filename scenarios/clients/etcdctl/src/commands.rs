@@ -22,15 +22,7 @@ pub(crate) fn dispatch(s: &mut Session) -> Step<()> {
 pub(crate) fn execute(s: &mut Session, argv: &[String]) -> Step<()> {
     let tool = s.process().program.tool;
     let (target, argv) = find(tool, argv)?;
-    let (group_flags, own): (&'static [Flag], &'static [Flag]) = match target {
-        Target::Root => (&[], &[]),
-        Target::Group(group) => (group.flags, &[]),
-        Target::Command(command) => {
-            (group_of(tool, command.name).map_or(&[] as &[Flag], |group| group.flags), command.flags)
-        }
-    };
-    let known = tool.globals().iter().chain(group_flags).chain(own).collect();
-    let mut line = match parse(&argv, known) {
+    let mut line = match parse(&argv, list_known_flags(tool, target)) {
         Ok(line) => line,
         Err(why) => {
             // etcdctl's usage function writes to standard output, so cobra's text for standard error is empty.
@@ -70,6 +62,18 @@ pub(crate) fn execute(s: &mut Session, argv: &[String]) -> Step<()> {
     })
 }
 
+/// The global flags, those of the command's group, and its own.
+pub(crate) fn list_known_flags(tool: Tool, target: Target) -> Vec<&'static Flag> {
+    let (group_flags, own): (&'static [Flag], &'static [Flag]) = match target {
+        Target::Root => (&[], &[]),
+        Target::Group(group) => (group.flags, &[]),
+        Target::Command(command) => {
+            (group_of(tool, command.name).map_or(&[] as &[Flag], |group| group.flags), command.flags)
+        }
+    };
+    tool.globals().iter().chain(group_flags).chain(own).collect()
+}
+
 /// pkg/flags: flags that are not on the command line are taken from the environment.
 fn environment(line: &mut Parsed, env: &[(String, String)]) -> Result<(), String> {
     for flag in Tool::Etcdctl.globals() {
@@ -82,7 +86,7 @@ fn environment(line: &mut Parsed, env: &[(String, String)]) -> Result<(), String
 }
 
 /// Finds the command that `argv` names; returns it with the remaining arguments.
-fn find(tool: Tool, argv: &[String]) -> Result<(Target, Vec<String>), Failure> {
+pub(crate) fn find(tool: Tool, argv: &[String]) -> Result<(Target, Vec<String>), Failure> {
     let mut rest = argv.to_vec();
     let Some(at) = next_word(tool, &rest, 0) else { return Ok((Target::Root, rest)) };
     let word = rest.remove(at);

@@ -6,7 +6,7 @@
 //!
 //! A process is therefore plain data and can be forked together with the simulated cluster. It waits for [`Call`]s:
 //! requests to etcd members in etcd's own terms (keys and values are bytes), sleeps, and operations on files
-//! (snapshots, data directories), which the host stores. This crate does not depend on the engine.
+//! (snapshots, data directories), which the host stores. This crate knows no component of the engine.
 //!
 //! Models: etcd v3.6.13 etcdctl/ctlv3, etcdutl, pkg/cobrautl, client/v3 (retries).
 //! Left out, with an error: `-w protobuf`, interactive watches, the commands check datascale, make-mirror and
@@ -30,6 +30,7 @@ mod kv;
 mod lease;
 mod lock;
 mod maintenance;
+mod meaning;
 mod member;
 mod print;
 mod replay;
@@ -50,6 +51,7 @@ pub use calls::*;
 pub use check::Load;
 pub use lease::KeepAlive;
 pub use lock::Lease;
+pub use meaning::describe_command;
 use replay::Session;
 pub use watch::WatchState;
 

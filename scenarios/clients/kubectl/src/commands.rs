@@ -5,6 +5,8 @@
 //! Plugins are found by the machine that starts kubectl.
 //! Left out, with an error: kuberc.
 
+use protocol::command::Effect;
+
 use super::command_table::{ALIASES, COMMANDS};
 use super::errors::Failure;
 use super::flags::{Flag, first_word, parse};
@@ -15,7 +17,7 @@ use super::{config, help, unsimulated_flags, writing};
 const ALTERNATIVES: &[(&[&str], &str)] = &[(&["plugin", "kuberc"], "it does not affect a cluster")];
 
 /// The command line from the verb on: what a shell assigns before the program's name is none of its arguments.
-fn arguments(argv: &[String]) -> &[String] {
+pub(crate) fn arguments(argv: &[String]) -> &[String] {
     let is_assignment = |word: &String| {
         word.split_once('=').is_some_and(|(name, _)| {
             !name.is_empty() && name.chars().all(|c| c == '_' || c.is_ascii_uppercase() || c.is_ascii_digit())
@@ -62,12 +64,8 @@ pub(crate) fn dispatch(session: &mut Session) -> Step<()> {
     session.globals.namespace = args.global("namespace").map(str::to_string);
     session.globals.request_timeout = request_timeout(args.text("request-timeout"))?;
     session.globals.verbosity = args.int("v").unwrap_or(0);
-    let uses_cluster = match names[0] {
-        "completion" | "config" | "kustomize" => false,
-        "version" => !args.bool("client"),
-        _ => true,
-    };
-    if uses_cluster {
+    let is_local = command.effect == Effect::Local || verb == "version" && args.bool("client");
+    if !is_local {
         let selected = config::select(session, &args)?;
         session.globals.context_namespace = selected.namespace;
         session.user = config::identity::acting(selected.user, &args)?;
@@ -98,7 +96,7 @@ pub fn ignored_flags(argv: &[String]) -> Vec<String> {
 }
 
 /// The verb at `at` with its subcommands, and all other words.
-fn split_command(argv: &[String], at: usize) -> (Vec<&str>, Vec<String>) {
+pub(crate) fn split_command(argv: &[String], at: usize) -> (Vec<&str>, Vec<String>) {
     let verb = argv[at].as_str();
     let mut names = vec![verb];
     let mut taken = vec![at];

@@ -91,6 +91,15 @@ pub(crate) struct Args {
 }
 
 impl Args {
+    /// `flags` are those of the verb.
+    pub fn new(command: String, mut line: Line, flags: &[&[Flag]]) -> Args {
+        let mut words = std::mem::take(&mut line.args);
+        let after_dash = line.dash.map(|at| words.split_off(at));
+        let own = flags.iter().copied().flatten().map(|flag| flag.0);
+        let redefined = own.filter(|name| GLOBAL.iter().any(|global| global.0 == *name)).collect();
+        Args { command, words, after_dash, line, redefined }
+    }
+
     /// The last value of a flag, or "".
     pub fn text(&self, flag: &str) -> &str {
         self.line.text(flag).unwrap_or_default()
@@ -232,7 +241,7 @@ pub(crate) fn first_word(argv: &[String], flags: &[&[Flag]]) -> Option<usize> {
     None
 }
 
-fn find(written: Written<'_>, flags: &[&[Flag]]) -> Option<pflag::Flag> {
+pub(crate) fn find(written: Written<'_>, flags: &[&[Flag]]) -> Option<pflag::Flag> {
     let known = flags.iter().copied().flatten().chain(GLOBAL);
     known
         .map(|&(name, short, takes)| pflag::Flag { name, short: Some(short).filter(|c| *c != ' '), takes })
@@ -253,17 +262,12 @@ pub(crate) fn parse(argv: &[String], words: &[&str], flags: &[&[Flag]]) -> Resul
         }
         found
     });
-    let mut line = parsed.map_err(|why| match refused.get() {
+    let line = parsed.map_err(|why| match refused.get() {
         Some(letter) if letter.len() == 1 => Failure::not_simulated(format!("{command} -{letter} is not simulated")),
         Some(name) => Failure::not_simulated(format!("{command} --{name} is not simulated")),
         None => Failure::Flag(why, command.clone()),
     })?;
-
-    let mut words = std::mem::take(&mut line.args);
-    let after_dash = line.dash.map(|at| words.split_off(at));
-    let own = flags.iter().copied().flatten().map(|flag| flag.0);
-    let redefined = own.filter(|name| GLOBAL.iter().any(|global| global.0 == *name)).collect();
-    Ok(Args { command, words, after_dash, line, redefined })
+    Ok(Args::new(command, line, flags))
 }
 
 #[cfg(test)]

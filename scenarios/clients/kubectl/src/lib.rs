@@ -13,6 +13,7 @@
 //! * `info`, `manifest`, `builder` – the objects that a command works on; `writing`, `applied` – how they are written.
 //! * The verbs, each a file or a folder.
 //! * `command_table`, `help`, `commands` – all commands, their help, and how one is found and run.
+//! * `meaning` – what a command line is meant to do, for those who do not run it.
 //!
 //! Calls, resource types, table printers and YAML are in the crate `api`.
 //!
@@ -66,6 +67,7 @@ mod label;
 mod last_applied;
 mod logs;
 mod manifest;
+mod meaning;
 mod patch;
 mod patch_verb;
 mod paths;
@@ -117,6 +119,7 @@ pub use kustomize::{
     FROM_HELM, KUSTOMIZATIONS, KustomizeError, Kustomized, is_remote_resource, kustomized_with_origins,
     remove_quoted_yaml,
 };
+pub use meaning::describe_command;
 pub use patch::three_way;
 use replay::{Session, Stop};
 pub use rollout::status::StatusWatch;

@@ -8,12 +8,14 @@
 //!
 //! * [`session`] – the cluster, and kubectl, etcdctl and the reader's terminal; [`coroutine`] – suspends such a
 //!   program while it waits; [`transcript`] – the commands and their output.
+//! * [`commands`] – what a command line is meant to do.
 //! * [`budget`] – how much simulated programs may compute, hold and print; [`interrupt`] – ends a run early.
 //! * [`history`] – follows the writes of objects, for snapshots.
 //! * [`measures`] – the placement of a workload; `allocation` – the use of a cluster over time; [`explaining`] – the
 //!   scheduler's decisions.
 
 mod allocation;
+pub mod commands;
 pub mod coroutine;
 pub mod explaining;
 pub mod history;
