@@ -126,7 +126,7 @@ impl ActiveFaults {
         for id in ids {
             let Some(fault) = self.faults.get_mut(id) else { continue };
             let taken: Vec<Fault> = fault.parts.extract_if(.., |part| which(part)).collect();
-            if taken.is_empty() && !fault.parts.is_empty() {
+            if taken.is_empty() {
                 continue;
             }
             let left = fault.parts.clone();

@@ -186,8 +186,8 @@ pub(super) fn begin_for(call: &Call<'_>, closure: &FnPtr, until: Nanos, handle: 
     let faults = scoped(call, closure, true)?;
     let may_be_left_out = borrow(call.host).experiment.as_ref().is_some_and(|it| !it.plan.left_out.is_empty());
     if faults.is_empty() && !may_be_left_out {
-        return Err(Problem::new("the closure given to `during` starts no fault that `during` can end")
-            .hint("start such a fault: during(\"30s\", \"2m\", || crash(\"etcd-0\")); otherwise use at(…) and .end()")
+        return Err(Problem::new("the closure given to `during` starts no fault")
+            .hint("start a fault: during(\"30s\", \"2m\", || crash(\"etcd-0\")); for other steps, use at(…)")
             .into());
     }
     borrow(call.host).plan_end(until, faults, handle);

@@ -21,8 +21,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
             long.\n\n\
             Overlapping faults end independently. A link that two faults have cut works again when both have ended, \
             and a killed process starts again when no fault keeps it down. To end the faults early, call `.end()` on \
-            the returned handle, or use a [repair function](#repairs-by-name) such as `heal`. `during` does not undo \
-            `remove_static_pod`, `api_server`, `certificates_expire` or `fail_write`: call `.end()` on their handles.",
+            the returned handle, or use a [repair function](#repairs-by-name) such as `heal`. A `during` or `chaos` \
+            inside the closure keeps its own times.",
         example: "during(\"30s\", \"50s\", || partition(\"worker-1\", \"kube-apiserver\"));\n\
             during(\"40s\", || { crash(\"etcd-0\"); slow_cpu(\"kube-scheduler\", 10); });\n\
             run_for(\"1m\");",
@@ -66,7 +66,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["resilience()"],
         summary: "Returns a report on the effects of the faults so far. The report is a map with the lists `faults` \
             and `workloads`, and covers the time since the first fault. If there was no fault, both lists are empty. \
-            `kill_container` and the faults that [`during`](#during) does not undo are not counted as faults here. \
+            `kill_container` is over at once, and is not listed. A call that also serves to set a cluster up, such as \
+            `api_server`, `health` or `remove_static_pod`, is listed only if [`during`](#during) makes it. \
             Times are in seconds, and unknown values are `()`. A pod is considered available while it is Ready and its \
             machine has power.\n\n\
             Every run with a fault also writes this report to `resilience.txt` and `resilience.json`, and draws it as \

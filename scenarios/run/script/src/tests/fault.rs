@@ -28,6 +28,39 @@ fn what_is_begun_in_during_and_only_that_is_over_with_it() {
     ends(7, "90.0", "↯ healed: slow CPU of kube-controller-manager (×3)");
 }
 
+const STATIC_POD: &str = r#"static_pod("worker-1", #{ apiVersion: "v1", kind: "Pod", metadata: #{ name: "agent" },
+    spec: #{ containers: [#{ name: "agent", image: "agent:1" }] } }); run_until("10s");"#;
+
+#[test]
+fn during_ends_and_reports_the_faults_that_change_the_session() {
+    let has_pod = r#"kubectl("get pod agent-worker-1").code == 0"#;
+    for (fault, works) in [
+        (r#"remove_static_pod("worker-1", "agent")"#, has_pod),
+        (r#"certificates_expire("1s")"#, r#"kubectl("get nodes").code == 0"#),
+    ] {
+        // The repair of another fault must not end it.
+        shown(&format!(
+            r#"{STATIC_POD} during("20s", || {fault}); crash("etcd-2"); restart("etcd-2");
+            run_until("20s"); expect(!({works}), "it strikes"); run_until("40s"); expect({works}, "it is over");
+            expect(resilience().faults.some(|it| it.began == 10.0 && it.ended == 30.0), "it is in the report");"#
+        ));
+    }
+    let text = shown(r#"during("5s", || { api_server(#{ cpu: 1 }); crash("etcd-2"); }); run_for("6s");"#);
+    assert_eq!(text.matches("↯ ended: size of kube-apiserver: cpu 1").count(), 1, "{text}");
+}
+
+#[test]
+fn a_repair_before_the_end_of_during_is_the_end_in_the_report() {
+    for repair in [r#"restore_static_pod("worker-1", "agent")"#, "fault.end()"] {
+        shown(&format!(
+            r#"{STATIC_POD} let fault = during("20s", || remove_static_pod("worker-1", "agent"));
+            run_until("15s"); {repair}; remove_static_pod("worker-1", "agent"); run_until("40s");
+            expect(resilience().faults.map(|it| it.ended) == [15.0], "it has ended early");
+            expect(kubectl("get pod agent-worker-1").code != 0, "the later removal stays");"#
+        ));
+    }
+}
+
 #[test]
 fn an_at_that_falls_into_a_during_that_waits_keeps_its_faults() {
     let text = shown(

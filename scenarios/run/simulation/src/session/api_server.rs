@@ -63,7 +63,7 @@ impl Session {
         let before = self.world.setup().api_server;
         self.world.resize_api_servers(spec::api_server::size(size, before)?);
 
-        let number = self.endings.start_numbered(Part::Resize);
+        let number = self.start_part(Part::Resize, &describe_size(size));
         let resizes = &mut self.endings.resizes;
         if resizes.active.is_empty() {
             resizes.original = before;
@@ -90,7 +90,10 @@ impl Session {
             return Err(Diagnostic::new("certificates are valid for at most one year, 8760h"));
         }
         self.world.expire_certificates(Duration::from_nanos(after));
-        self.endings.expiry = Some(self.endings.start_numbered(Part::Expiry));
+        let number = self.start_part(Part::Expiry, "expiry of the control plane's certificates");
+        if let Some(replaced) = self.endings.expiry.replace(number) {
+            self.end_fault_of(Part::Expiry(replaced));
+        }
         Ok(format!("the certificates of the control plane expire in {}", duration::text(after)))
     }
 

@@ -1,6 +1,7 @@
 //! Ending exactly what one call has started, whatever has been started or repaired since.
 //!
-//! Unlike a scope of `faults`, this only watches: a call has the same effect whether or not it is ever ended.
+//! Unlike a scope of `faults`, this only watches: a call has the same effect whether or not it is ever ended. Within a
+//! scope, each part belongs to a fault of the engine, so the scope ends it and the reports list it.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +10,7 @@ use wavetank_engine::objects::Name;
 
 use super::Session;
 use super::api_server::Resizes;
+use super::pod_faults::Undo;
 use super::programs::ProbeSetting;
 use super::real_controllers::Supervisor;
 
@@ -16,7 +18,7 @@ use super::real_controllers::Supervisor;
 #[derive(Clone, Debug, Default)]
 pub struct Started(Vec<Part>);
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
     Fault(FaultId),
     /// An index of [`Endings::probes`].
@@ -45,7 +47,7 @@ pub(super) struct Endings {
     pub expiry: Option<u64>,
     last_number: u64,
     /// What is taken back when a fault ends.
-    pub undo: Vec<(FaultId, super::pod_faults::Undo)>,
+    pub undo: Vec<(FaultId, Undo)>,
 }
 
 impl Started {
@@ -61,22 +63,43 @@ impl Endings {
             parts.push(part);
         }
     }
-
-    /// Starts a part of this kind, and returns its number.
-    pub fn start_numbered(&mut self, kind: fn(u64) -> Part) -> u64 {
-        self.last_number += 1;
-        self.started(kind(self.last_number));
-        self.last_number
-    }
-
-    /// A manifest was moved away.
-    pub fn add_removal(&mut self, node: u32, file: Name) {
-        let number = self.start_numbered(Part::Removal);
-        self.removed.insert((node, file), number);
-    }
 }
 
 impl Session {
+    /// Starts a part of this kind, and returns its number. Within a scope it is also a fault with this label.
+    pub(super) fn start_part(&mut self, kind: fn(u64) -> Part, label: &str) -> u64 {
+        self.endings.last_number += 1;
+        let number = self.endings.last_number;
+        self.endings.started(kind(number));
+        if self.scoped() {
+            let fault = self.begin_fault(label, Vec::new());
+            self.endings.undo.push((fault, Undo::Part(kind(number))));
+        }
+        number
+    }
+
+    /// Ends the fault that stands for a part in its scope, because the part has been taken back in another way.
+    pub(super) fn end_fault_of(&mut self, part: Part) {
+        let is_of_part = |(_, undo): &(FaultId, Undo)| matches!(undo, Undo::Part(other) if *other == part);
+        if let Some(place) = self.endings.undo.iter().position(is_of_part) {
+            let (fault, _) = self.endings.undo.remove(place);
+            self.end_faults(&[fault]);
+        }
+    }
+
+    /// Takes a part back, and returns a line for the transcript; `None` if it is over already.
+    pub(super) fn end_part(&mut self, part: Part) -> Option<String> {
+        self.end_fault_of(part);
+        match part {
+            Part::Fault(id) => self.end_faults(&[id]).first().map(|name| self.end_text(name)),
+            Part::Probes(number) => self.end_health(number),
+            Part::Removal(number) => self.end_removal(number),
+            Part::Resize(number) => self.end_resize(number),
+            Part::Expiry(number) => self.end_expiry(number),
+            Part::Write(number) => Supervisor::of(self).end_write_fault(number),
+        }
+    }
+
     /// Calls `act`, and returns its result with what it has started.
     pub fn starting<T>(&mut self, act: impl FnOnce(&mut Session) -> T) -> (T, Started) {
         self.endings.watched = Some(Started::default());
@@ -90,12 +113,9 @@ impl Session {
         let mut lines = Vec::new();
         for part in parts {
             match *part {
+                // The engine settles a target once for all faults that end together.
                 Part::Fault(id) => faults.push(id),
-                Part::Probes(number) => lines.extend(self.end_health(number)),
-                Part::Removal(number) => lines.extend(self.end_removal(number)),
-                Part::Resize(number) => lines.extend(self.end_resize(number)),
-                Part::Expiry(number) => lines.extend(self.end_expiry(number)),
-                Part::Write(number) => lines.extend(Supervisor::of(self).end_write_fault(number)),
+                other => lines.extend(self.end_part(other)),
             }
         }
         let names = self.end_faults(&faults);

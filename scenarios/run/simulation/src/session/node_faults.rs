@@ -13,6 +13,7 @@ use wavetank_engine::process::Process;
 use wavetank_engine::registry::{Registries, Scope, Trouble, full_name};
 
 use super::Session;
+use super::endings::Part;
 use super::places::{KUBELET, NODE, is_plain_node};
 
 impl Session {
@@ -69,6 +70,13 @@ impl Session {
         let node = self.world.setup().nodes.get(*node as usize)?.name.clone();
         let file = file.clone();
         self.restore_static_pod(&node, file.strip_suffix(".yaml")?).ok()
+    }
+
+    /// A manifest is in its place again.
+    fn forget_removal(&mut self, node: u32, file: Name) {
+        if let Some(number) = self.endings.removed.remove(&(node, file)) {
+            self.end_fault_of(Part::Removal(number));
+        }
     }
 
     /// The index and name of a node; `node/worker-1` is `worker-1`.
@@ -138,7 +146,7 @@ impl Session {
             read_static_pod(manifest).map_err(|why| format!("this is not the manifest of a static pod: {why}"))?;
         let file = format!("{}.yaml", pod.metadata.name.as_deref().unwrap_or_default());
         self.world.set_static_pod(index, &file.as_str().into(), Some(&pod));
-        self.endings.removed.remove(&(index, file.as_str().into()));
+        self.forget_removal(index, file.as_str().into());
         Ok(format!("static pod on {name}: {MANIFESTS}{file}"))
     }
 
@@ -149,7 +157,7 @@ impl Session {
     pub fn restore_static_pod(&mut self, node: &str, pod: &str) -> Result<String, Diagnostic> {
         let (index, name) = self.node(node)?;
         let file: Name = format!("{pod}.yaml").into();
-        self.endings.removed.remove(&(index, file.clone()));
+        self.forget_removal(index, file.clone());
         match self.world.move_static_pod(index, &file, false) {
             true => Ok(format!("static pod on {name}: {MANIFESTS}{file}")),
             false => Err(Diagnostic::new(format!(
@@ -167,7 +175,8 @@ impl Session {
         let file: Name = format!("{pod}.yaml").into();
         match self.world.set_static_pod(index, &file, None) {
             true => {
-                self.endings.add_removal(index, file.clone());
+                let number = self.start_part(Part::Removal, &format!("static pod {pod} removed from {name}"));
+                self.endings.removed.insert((index, file.clone()), number);
                 Ok(format!("static pod removed from {name}: {MANIFESTS}{file}"))
             }
             false => Err(Diagnostic::new(format!("there is no {MANIFESTS}{file} on {name}"))

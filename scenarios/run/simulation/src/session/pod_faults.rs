@@ -8,6 +8,7 @@ use wavetank_engine::metrics_server::demand::Demand;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::pod_faults::{Peers, PodEffect, PodFault, PodSet};
 
+use super::endings::Part;
 use super::pod_targets::{PodTargetError, describe_pods};
 use super::{Session, effects};
 use crate::number::counted;
@@ -22,6 +23,8 @@ const DNS: &str = "dns";
 pub(super) enum Undo {
     /// The number of a call of `health`.
     Health(usize),
+    /// What [`Session::start_part`] has started.
+    Part(Part),
     /// What the fault uses in a pod, or in the pods of a controller.
     Stress((Kind, Key), Box<Demand>),
 }
@@ -227,6 +230,7 @@ impl Session {
         for (_, undo) in ended.collect::<Vec<_>>() {
             match undo {
                 Undo::Health(number) => drop(self.end_health(number)),
+                Undo::Part(part) => drop(self.end_part(part)),
                 Undo::Stress(owner, _) => self.apply_stress(&owner),
             }
         }

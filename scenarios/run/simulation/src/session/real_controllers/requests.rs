@@ -63,7 +63,7 @@ impl Supervisor<'_> {
     pub fn fail_write(&mut self, name: &str, write: WriteName, fault: WriteFault) -> Result<String, ControllerError> {
         self.with_real_controller(name, |supervisor, controller| {
             let line = format!("{name}: {write} {}", fault.describe());
-            let number = supervisor.session.endings.start_numbered(Part::Write);
+            let number = supervisor.session.start_part(Part::Write, &line);
             controller.armed.push((write, fault, Some(number)));
             Ok(format!("when it comes, {line}"))
         })
