@@ -34,6 +34,7 @@ fn processes_and_ports_are_those_of_the_node() {
         ("sleep 15; ssh $node netstat -tlnp | grep 10250", "/kubelet"),
         ("ssh $node pkill -9 nginx; sleep 10; kubectl get pods -o jsonpath={..lastState..exitCode}", "137"),
         ("kubectl port-forward service/web 8080:80 & sleep 2; ss -tlnp | grep 8080", "\"kubectl\""),
+        ("kubectl port-forward service/web 8443:80 & sleep 2; curl -s http://localhost:8443", "Welcome to nginx"),
         ("pkill -f port-forward; sleep 1; echo open=$(ss -tln | grep -c 8080)", "open=0"),
     ]);
 }

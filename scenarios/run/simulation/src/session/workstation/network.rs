@@ -150,7 +150,6 @@ impl Network<'_> {
         }
 
         match place {
-            Place::Here if self.is_api_port(http.port) => Route::ApiServer { http, proxied: false },
             Place::Here => self.route_local(id, http),
             Place::At(address) => match self.etcd_at(address, http.port) {
                 Some(member) => self.ask_etcd(id, member, http.port, http),
@@ -164,10 +163,13 @@ impl Network<'_> {
         }
     }
 
-    /// A request to a local port.
+    /// A request to a local port. A kubectl that listens there has told the reader so, and therefore comes first.
     fn route_local(&mut self, id: u64, http: HttpRequest) -> Route {
         if let Some((process, listener)) = listener_at(self.processes, http.port) {
             return Route::Listener { process, listener, http };
+        }
+        if self.is_api_port(http.port) {
+            return Route::ApiServer { http, proxied: false };
         }
         if let Some(address) = self.published(http.port) {
             return self.send_to_cluster(id, address, Request::Http(http));
