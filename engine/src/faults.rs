@@ -7,7 +7,7 @@
 //!
 //! docs/internals/processes.md lists the files that a new fault needs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use apiserver::webhooks::WebhookTrouble;
 use kernel::{Duration, Endpoint, Trouble};
@@ -15,6 +15,8 @@ use kubelet::{Amount, Signal};
 use objects::Name;
 use protocol::image_registry as registry;
 use protocol::process::Process;
+use protocol::setup::Setup;
+use protocol::trace::fault::{FaultKind, FaultNote, Target};
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Fault {
@@ -136,3 +138,56 @@ impl Fault {
 /// The handle of an active fault, or of several with one name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub struct FaultId(pub u64);
+
+/// Adds to the note of a fault what its parts do, and to which targets.
+pub(crate) fn describe_parts(note: &mut FaultNote, parts: &[Fault], setup: &Setup) {
+    let mut known = BTreeSet::new();
+    for part in parts {
+        let new = targets(part, setup).into_iter().filter(|target| known.insert((kind(part), target.clone())));
+        note.targets.entry(kind(part)).or_default().extend(new);
+        note.expires_watches |= matches!(part, Fault::WatchDrop { expired: true, .. });
+    }
+}
+
+fn kind(fault: &Fault) -> FaultKind {
+    match fault {
+        Fault::Down { .. } => FaultKind::Down,
+        Fault::NoPower(_) => FaultKind::NoPower,
+        Fault::ShutDown(_) => FaultKind::ShutDown,
+        Fault::Hangs(_) => FaultKind::Hang,
+        Fault::Cut { .. } => FaultKind::Partition,
+        Fault::Link { .. } => FaultKind::BadLink,
+        Fault::Disk { .. } => FaultKind::SlowDisk,
+        Fault::FullDisk(_) => FaultKind::FullDisk,
+        Fault::Cpu { .. } => FaultKind::SlowCpu,
+        Fault::Clock { .. } => FaultKind::ClockSkew,
+        Fault::WatchDelay { .. } => FaultKind::WatchDelay,
+        Fault::WatchDrop { .. } => FaultKind::WatchDrop,
+        Fault::Registry { .. } => FaultKind::Registry,
+        Fault::Pressure { .. } => FaultKind::Pressure,
+        Fault::PodNetwork(_) => FaultKind::PodNetwork,
+        Fault::Webhook { .. } => FaultKind::Webhook,
+        Fault::Pods(_) => FaultKind::Pods,
+        Fault::Volume(_) => FaultKind::Volume,
+        Fault::Device { .. } => FaultKind::Device,
+    }
+}
+
+fn targets(fault: &Fault, setup: &Setup) -> Vec<Target> {
+    let name = |node: u32| setup.nodes[node as usize].name.to_string();
+
+    match fault {
+        Fault::NoPower(node) | Fault::ShutDown(node) | Fault::PodNetwork(node) | Fault::Pressure { node, .. } => {
+            vec![Target::Node(name(*node))]
+        }
+        Fault::Registry { scope: registry::Scope::All, .. } => vec![Target::Registry(None)],
+        Fault::Registry { scope: registry::Scope::Host(name) | registry::Scope::Image(name), .. } => {
+            vec![Target::Registry(Some(name.to_string()))]
+        }
+        Fault::Webhook { name, .. } => vec![Target::Webhook(name.to_string())],
+        Fault::Pods(fault) => vec![Target::Pods(fault.name.clone())],
+        Fault::Device { node, name: device } => vec![Target::Device(format!("{device} of {}", name(*node)))],
+        Fault::Volume(fault) => vec![Target::Volume(fault.name.clone())],
+        other => other.strikes().into_iter().flatten().filter_map(|endpoint| Target::at(endpoint, setup)).collect(),
+    }
+}

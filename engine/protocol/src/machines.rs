@@ -88,6 +88,11 @@ impl NodeDevices {
 }
 
 impl NodeSpec {
+    pub fn zone(&self) -> Option<&str> {
+        let label = |name: &str| self.labels.iter().find(|(key, _)| &**key == name).map(|(_, zone)| &**zone);
+        label(objects::labels::ZONE).or_else(|| label(objects::labels::ZONE_BETA))
+    }
+
     /// The `n`-th node of a cluster with default nodes: `worker-1`, 4 CPUs, 8 GiB, 110 pods.
     pub fn plain(n: usize) -> Self {
         NodeSpec {

@@ -12,7 +12,7 @@ use super::assumptions::Checks;
 use super::causes::Recorder;
 use super::machines::AfterIt;
 use super::rest::Part;
-use crate::faults::{Fault, FaultId};
+use crate::faults::{Fault, FaultId, describe_parts};
 use apiserver::ApiServerEvent;
 use apiserver::etcd_client::KEEPALIVE;
 use etcd::EtcdEvent;
@@ -22,6 +22,7 @@ use protocol::client::Agent;
 use protocol::event::{Event, Queued};
 use protocol::image_registry::Registries;
 use protocol::process::Process;
+use protocol::trace::fault::FaultNote;
 use protocol::trace::{Note, Origin, What};
 
 /// The active faults, with and without a handle.
@@ -51,6 +52,7 @@ pub(super) struct Faults {
 pub struct Struck {
     pub id: FaultId,
     pub name: Arc<str>,
+    pub note: Arc<FaultNote>,
     pub parts: Vec<Fault>,
     pub began: Instant,
     /// `None` while it is active.
@@ -96,15 +98,18 @@ impl Faults {
 }
 
 impl World {
-    /// Begins faults under one name. The name is for output: "cut etcd-0 | etcd-1". Without a name there is no record
-    /// in the trace.
-    pub fn begin_fault(&mut self, name: &str, parts: Vec<Fault>) -> FaultId {
+    /// Begins faults under one name, the label of the note. The note gets its kinds and targets from the parts. Without
+    /// a name there is no record in the trace.
+    pub fn begin_fault(&mut self, note: impl Into<FaultNote>, parts: Vec<Fault>) -> FaultId {
         self.faults.begun += 1;
         let id = FaultId(self.faults.begun);
-        self.fault_began(name);
-        let name: Arc<str> = name.into();
+        let mut note: FaultNote = note.into();
+        let name = note.label.clone();
         if !name.is_empty() {
-            let struck = Struck { id, name: name.clone(), parts: parts.clone(), began: self.now, ended: None };
+            describe_parts(&mut note, &parts, &self.setup);
+            let note = Arc::new(note);
+            self.fault_began(note.clone());
+            let struck = Struck { id, name: name.clone(), note, parts: parts.clone(), began: self.now, ended: None };
             self.faults.log.push(struck);
         }
         self.faults.active.insert(id, name.clone(), parts.clone());
@@ -445,13 +450,14 @@ impl World {
         self.setup.calendar + skew.copied().unwrap_or(0)
     }
 
-    /// Records the beginning of a fault without a handle; the name is for output: "etcd-0: slow disk".
-    pub fn fault_began(&mut self, name: &str) {
-        if name.is_empty() || self.faults.book.contains_key(name) {
+    /// Records the beginning of a fault, unless one of that name is active. Call it for a fault without a handle.
+    pub fn fault_began(&mut self, fault: Arc<FaultNote>) {
+        let name = fault.label.clone();
+        assert!(!name.is_empty(), "a fault in the trace has a name");
+        if self.faults.book.contains_key(&name) {
             return;
         }
-        let name: Arc<str> = name.into();
-        let note = Note::new(Agent::Script, What::FaultBegan { fault: name.clone() });
+        let note = Note::new(Agent::Script, What::FaultBegan { fault });
         let record = self.trace.record(self.now, self.cause, note);
         self.faults.book.insert(name, record);
     }

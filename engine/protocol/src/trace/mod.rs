@@ -1,6 +1,7 @@
 //! The trace of a run: records with an id, a virtual time, the component, the object, and the record that caused them;
 //! and a fingerprint over all of them. The crate `trace-file` writes and reads records.
 
+pub mod fault;
 mod fingerprint;
 pub mod note;
 mod origin;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::fault::FaultNote;
 use super::wait::{Awaited, Wait};
 use crate::agent::Agent;
 use crate::process::Ending;
@@ -67,11 +68,11 @@ pub enum What {
     },
     /// A fault that the script injects begins.
     FaultBegan {
-        /// Description of the fault.
-        fault: Arc<str>,
+        fault: Arc<FaultNote>,
     },
     /// A fault ends.
     FaultEnded {
+        /// Its label.
         fault: Arc<str>,
     },
     /// A request arrived at the API server.
