@@ -61,6 +61,11 @@ pub struct Shell {
     state: State,
 }
 
+/// Whether a name is that of a command of bash, of a shell, or of a general tool such as `jq`.
+pub fn has_command(name: &str) -> bool {
+    builtins::find(name, Dialect::Bash).is_some() || find(name, name).is_some() || crate::tools::is_general(name)
+}
+
 /// The shell of an executable; busybox is one if it is called so. `sh` is that of the container: busybox's, or Debian's
 /// `dash`.
 pub(crate) fn find(executable: &str, called: &str) -> Option<Tool> {
