@@ -177,6 +177,8 @@ pub struct Function {
     pub(crate) returns: Returns,
     /// Whether `explore` moves the call in time although it is no fault. Settings stay: later commands rely on them.
     pub(crate) moves_like_fault: bool,
+    /// Whether it runs a command, and so takes `#{ store_output: false }` after the arguments that `arity` counts.
+    pub(crate) runs_command: bool,
     pub(crate) run: fn(&Call<'_>) -> Fallible<Dynamic>,
 }
 
@@ -195,6 +197,7 @@ impl Function {
             chapter,
             returns,
             moves_like_fault: false,
+            runs_command: false,
             run,
         }
     }
@@ -224,6 +227,8 @@ pub(super) struct Call<'a> {
     pub main: &'a str,
     /// The arguments, without the cluster.
     pub args: Vec<Dynamic>,
+    /// Whether a snapshot may have the output of the command that it runs.
+    pub stores_output: bool,
 }
 
 pub(super) fn wrong_count(function: &Function) -> Problem {

@@ -25,6 +25,8 @@ pub struct Outline {
     pub no_effect: Vec<NoEffect>,
     /// The commands that the condition of a wait has run, by their indexes in the run's commands.
     pub attempts: BTreeMap<usize, Attempted>,
+    /// The indexes of the commands that were called with `store_output: false`.
+    pub unstored_outputs: BTreeSet<usize>,
     /// The figures that it has drawn, by the names of their files. An animation has its last frame.
     pub scenes: BTreeMap<String, Scene>,
     /// The name of the last of them that is a diagram.

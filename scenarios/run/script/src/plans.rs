@@ -104,7 +104,14 @@ impl Plans {
                 Position::NONE,
             );
             let main = &self.program.main;
-            drive::run_due(&Call { context: &context, host: &self.host, function: &FUNCTION, main, args: Vec::new() })
+            drive::run_due(&Call {
+                context: &context,
+                host: &self.host,
+                function: &FUNCTION,
+                main,
+                args: Vec::new(),
+                stores_output: true,
+            })
         });
         self.return_session(session);
 

@@ -108,7 +108,14 @@ impl Stage {
         let main = script.name.clone();
         engine.register_raw_fn(WORK, [], move |context, _| {
             let work = lock(&slot).take();
-            let call = Call { context: &context, host: &shared, function: &FUNCTION, main: &main, args: Vec::new() };
+            let call = Call {
+                context: &context,
+                host: &shared,
+                function: &FUNCTION,
+                main: &main,
+                args: Vec::new(),
+                stores_output: true,
+            };
             work.map_or(Ok(()), |work| work(&call))
         });
         Ok(Stage {

@@ -22,6 +22,9 @@ pub(super) const FUNCTIONS: &[Function] = &[
             is split into words as in a shell, so you can use quotes. You may leave out the leading `kubectl`. Pass \
             standard input as the second argument, or as a here-document in the command. `kubectl top` needs a cluster \
             with `metrics_server: true`.\n\n\
+            A [snapshot](snapshots.md#commands) stores the output, unless the last argument is \
+            `#{ store_output: false }`. `apply`, `kubectl_for`, `start`, `shell`, `etcdctl`, `etcdctl_for`, `etcdutl` \
+            and `curl` take this option too.\n\n\
             A failed command does not stop the script. wavetank marks the command in the transcript and lists it at \
             the end of the run, unless the script expects the failure. A failure is expected in two cases:\n\n\
             * The script reads `code` or `stderr` of the result, as in `expect(kubectl(\"get pod old\").code == 1, \
@@ -30,6 +33,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "let answer = kubectl(\"get deployment web\");\nexpect(answer.code == 0, \"the API server answers\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
+        runs_command: true,
         ..Function::new(Chapter::Commands, Returns::Record, kubectl)
     },
     Function {
@@ -40,6 +44,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "apply(`\n    apiVersion: v1\n    kind: Namespace\n    metadata:\n      name: shop\n`);",
         receiver: Receiver::Cluster,
         arity: 1..=1,
+        runs_command: true,
         ..Function::new(Chapter::Commands, Returns::Record, apply)
     },
     Function {
@@ -50,6 +55,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "kubectl_for(\"10s\", \"get deployment web -w\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
+        runs_command: true,
         ..Function::new(Chapter::Commands, Returns::Record, kubectl_for)
     },
     Function {
@@ -65,6 +71,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(watch.output.contains(\"NAME\"), \"the watch has printed\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
+        runs_command: true,
         ..Function::new(Chapter::Commands, Returns::Process, start)
     },
     Function {
@@ -311,7 +318,7 @@ pub(super) fn launch(call: &Call<'_>, line: CommandLine, background: bool) -> Fa
         Program::Etcdctl => session.start_etcdctl(Tool::Etcdctl, line.words, line.stdin, Vec::new()),
         Program::Etcdutl => session.start_etcdctl(Tool::Etcdutl, line.words, line.stdin, Vec::new()),
     };
-    host.begin_command(&shown, Some(process), call.place());
+    host.begin_command(&shown, Some(process), call.stores_output);
     if background {
         host.jobs.push(process);
     }

@@ -31,6 +31,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             expect(members.code == 0, \"etcd answers\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
+        runs_command: true,
         ..Function::new(Chapter::Etcd, Returns::Record, etcdctl)
     },
     Function {
@@ -43,6 +44,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "at(\"+1s\", || etcdctl(\"put greeting hello\"));\netcdctl_for(\"10s\", \"watch greeting\");",
         receiver: Receiver::Cluster,
         arity: 2..=2,
+        runs_command: true,
         ..Function::new(Chapter::Etcd, Returns::Record, etcdctl_for)
     },
     Function {
@@ -56,6 +58,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "etcdctl(\"snapshot save backup.db | tail -1\");\netcdutl(\"snapshot status backup.db\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
+        runs_command: true,
         ..Function::new(Chapter::Etcd, Returns::Record, etcdutl)
     },
     Function {
@@ -103,6 +106,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             curl(\"-s localhost:8080 | grep title\");",
         receiver: Receiver::Cluster,
         arity: 1..=1,
+        runs_command: true,
         ..Function::new(Chapter::Etcd, Returns::Record, curl)
     },
 ];
@@ -293,7 +297,7 @@ fn curl(call: &Call<'_>) -> Fallible<Dynamic> {
     let mut host = borrow(call.host);
     host.session()?;
     host.say(Kind::Command, &format!("$ curl {shown}"))?;
-    host.begin_command(&format!("curl {shown}"), None, call.place());
+    host.begin_command(&format!("curl {shown}"), None, call.stores_output);
     let mut exit = answer(host.session()?, &url);
     if silent {
         exit.stderr.clear();

@@ -140,7 +140,7 @@ pub(super) fn register(engine: &mut Engine, host: &Shared, main: &str) {
     engine.register_type_with_name::<jobs::JobsHandle>("jobs");
     let main: Arc<str> = main.into();
     for function in all() {
-        let extra = usize::from(function.receiver == Receiver::Cluster);
+        let extra = usize::from(function.receiver == Receiver::Cluster) + usize::from(function.runs_command);
         let mut overloads: Vec<Vec<TypeId>> = Vec::new();
         overloads.extend(
             (*function.arity.start()..=function.arity.end() + extra).map(|count| vec![TypeId::of::<Dynamic>(); count]),
@@ -186,11 +186,12 @@ fn call(
     args: &mut [&mut Dynamic],
 ) -> Fallible<Dynamic> {
     let on_cluster = function.receiver == Receiver::Cluster && args.first().is_some_and(|first| first.is::<Cluster>());
-    let args: Vec<Dynamic> = args.iter().skip(usize::from(on_cluster)).map(|arg| arg.flatten_clone()).collect();
+    let mut args: Vec<Dynamic> = args.iter().skip(usize::from(on_cluster)).map(|arg| arg.flatten_clone()).collect();
+    let stores_output = snapshot::take_output_option(function, &mut args)?;
     if !function.arity.contains(&args.len()) {
         return Err(wrong_count(function).into());
     }
-    let call = Call { context, host, function, main, args };
+    let call = Call { context, host, function, main, args, stores_output };
     crate::standing::only_reads(host, function)?;
     require_cluster(host, function)?;
     jobs::refuse_without_cluster(host, function, &call.args)?;

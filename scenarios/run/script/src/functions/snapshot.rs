@@ -1,6 +1,6 @@
 //! What a script adds to its snapshot.
 
-use rhai::Dynamic;
+use rhai::{Dynamic, Map};
 use serde_json::Value;
 use simulation::history::ChosenObjects;
 use simulation::kinds::kind_of;
@@ -20,8 +20,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         summary: "Prints a value and adds it under a name to the script's [snapshot](snapshots.md), the stored result \
             with which `wavetank test` compares each run. The test fails when the value changes. The value is a \
             string, a number, an array, a map or a Kubernetes object. Values that the run has generated are masked. \
-            A time from `now()` or `seconds()` is [compared with a tolerance](snapshots.md#values-and-traces). Use \
-            this function also to keep the output of a command that the script reads.",
+            A time from `now()` or `seconds()` is [compared with a tolerance](snapshots.md#values-and-traces).",
         example: "snapshot(\"strategy\", get(\"deployment/web\").spec.strategy);",
         receiver: Receiver::Cluster,
         arity: 2..=2,
@@ -42,6 +41,25 @@ pub(super) const FUNCTIONS: &[Function] = &[
         ..Function::new(Chapter::Checks, Returns::Nothing, snapshot_trace)
     },
 ];
+
+/// Removes the options from the arguments of a command, and returns whether the snapshot stores its output.
+pub(super) fn take_output_option(function: &Function, args: &mut Vec<Dynamic>) -> Result<bool, Problem> {
+    // The only argument of `apply` may be a map too.
+    let may_have_options = function.runs_command && args.len() > *function.arity.start();
+    let Some(options) = args.pop_if(|last| may_have_options && last.is_map()) else { return Ok(true) };
+
+    let name = function.name;
+    let mut stores_output = true;
+    for (key, value) in options.cast::<Map>() {
+        if key.as_str() != "store_output" {
+            let problem = Problem::new(format!("`{name}` has no option `{key}`"));
+            return Err(problem.hint("its only option is `store_output`, and standard input is a string"));
+        }
+        let wrong = |_| Problem::new(format!("`store_output` of `{name}` takes true or false"));
+        stores_output = value.as_bool().map_err(wrong)?;
+    }
+    Ok(stores_output)
+}
 
 fn snapshot(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.text(0, "name")?.trim().to_owned();

@@ -33,6 +33,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         example: "shell(\"NODE=$(kubectl get nodes -o name | head -1)\");\nshell(\"kubectl cordon $NODE\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
+        runs_command: true,
         ..Function::new(Chapter::Commands, Returns::Record, shell)
     },
     Function {
@@ -233,7 +234,7 @@ pub(crate) fn type_in(call: &Call<'_>, at: TerminalId, text: &str) -> Fallible<P
     let shown = format!("{prompt}{text}");
     host.say(Kind::Command, &shown)?;
     let process = host.session()?.type_command(at, text);
-    host.begin_command(&shown, Some(process), call.place());
+    host.begin_command(&shown, Some(process), call.stores_output);
     host.processes.entry(process).or_default().command = Some((text.to_owned(), call.place()));
     host.processes.entry(process).or_default().typed_at = Some(call.place());
     Ok(process)

@@ -412,10 +412,10 @@ impl Host {
         self.outline.parts.push(Part { item, began: now, ended: now, is_in_copy: self.is_in_copy() });
     }
 
-    pub fn begin_command(&mut self, shown: &str, process: Option<ProcessId>, place: Place) {
+    pub fn begin_command(&mut self, shown: &str, process: Option<ProcessId>, stores_output: bool) {
         let index = self.typed.begin(shown, process);
-        if self.has_snapshot() {
-            self.outline.command_places.push(place);
+        if !stores_output {
+            self.outline.unstored_outputs.insert(index);
         }
         self.record_generated();
         self.add_to_outline(Item::Command(index));
