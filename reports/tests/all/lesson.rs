@@ -8,7 +8,11 @@ use wavetank_reports::series::read_csv;
 const SECOND: u64 = 1_000_000_000;
 const HEADER: &str = r#"{"wavetank_trace":2,"seed":1,"profile":"laptop","epoch":"2026-01-01T00:00:15Z",
     "etcd_members":1,"nodes":2,"node_names":["worker-1","worker-2"]}"#;
-const POWER_LOSS: (u64, &str) = (1, r#""by":"script","what":"fault-began","fault":"node/worker-1 down""#);
+const POWER_LOSS: (u64, &str) = (
+    1,
+    r#""by":"script","what":"fault-began","fault":"node/worker-1 down",
+    "targets":{"no-power":[{"node":"worker-1"}]},"names":["node/worker-1"]"#,
+);
 
 /// A run of 100 seconds with these records, each at a second, and these rows of `series.csv`.
 fn run(records: &[(u64, &str)], rows: &str) -> ChartData {
@@ -40,7 +44,9 @@ fn a_pod_of_a_saved_cluster_has_run_before_its_first_write() {
 
 #[test]
 fn a_period_within_a_fault_names_it() {
-    let data = run(&[(1, r#""by":"script","what":"fault-began","fault":"kube-apiserver hangs""#)], "");
+    let hang = r#""by":"script","what":"fault-began","fault":"kube-apiserver hangs",
+        "targets":{"hang":[{"api-server":0}]},"names":["kube-apiserver"]"#;
+    let data = run(&[(1, hang)], "");
     assert_eq!(data.finding(Some(20 * SECOND), Some(30 * SECOND)), "fault “kube-apiserver hangs”: still active");
 }
 

@@ -16,6 +16,7 @@ use protocol::trace::note::{Change, ContainerNote, Passing, RequestDetails, Traf
 use protocol::trace::tracer::Record;
 use protocol::traffic::Loss;
 
+mod fault;
 mod header;
 mod json;
 pub mod reader;
@@ -234,7 +235,8 @@ fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
         What::Command { line } => json.text("line", line),
         What::Exited { code } => json.value("code", code),
         What::Mark { text } | What::Remark { text } | What::Input { text } => json.text("text", text),
-        What::FaultBegan { fault } | What::FaultEnded { fault } => json.text("fault", fault),
+        What::FaultBegan { fault } => fault::write(fault, json),
+        What::FaultEnded { fault } => json.text("fault", fault),
         What::Request { from, verb, subresource } => {
             json.key("from");
             names(*from, json);

@@ -83,6 +83,8 @@ pub(super) enum Trouble {
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Fault {
     pub trouble: Trouble,
+    /// Its first target, as the script has called it.
+    pub subject: Option<String>,
     pub hits: Vec<Process>,
 }
 

@@ -22,7 +22,6 @@ use super::processes::Processes;
 use super::step::{Act, Effect, Place, Step};
 use crate::choosing::from_trace::Reported;
 use crate::duration::SECOND;
-use crate::reading::account::KnownFaults;
 use crate::reading::history::pods::RUNNING;
 
 /// Limit on the records whose steps are remembered. What older ones cause has no cause in the picture.
@@ -74,11 +73,6 @@ impl Narrator {
         (narrator, journal)
     }
 
-    /// The faults whose kinds and targets it need not read from their labels. Add a fault before its record.
-    pub fn known_faults(&mut self) -> &mut KnownFaults {
-        &mut self.processes.faults
-    }
-
     /// Adds a pod or a node that exists before the first record, as its last write has left it.
     pub fn start_with(&mut self, key: &Key, written: &Change, journal: &mut Journal) {
         match written {
@@ -111,7 +105,7 @@ impl Narrator {
     pub fn take(&mut self, record: &Record, setup: &Setup, journal: &mut Journal) {
         journal.roster.grow(setup);
         let at = record.at.as_nanos().saturating_sub(self.zero.as_nanos());
-        self.processes.take(record, at, setup, journal);
+        self.processes.take(record, at, journal);
         let cause = self.origins.get(&record.cause.0).copied().unwrap_or_default();
         let is_routine = matches!(record.note.object, Some((Kind::Lease | Kind::Event, _)));
         let origin = match &record.note.what {

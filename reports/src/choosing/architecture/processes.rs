@@ -1,21 +1,22 @@
 //! Follows processes through the trace: faults, starts and ends, and which of them lead.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use etcd::EtcdNote;
 use protocol::client::Agent;
 use protocol::process::{Ending, Process};
-use protocol::setup::Setup;
+use protocol::trace::fault::{FaultKind, FaultNote, Target};
 use protocol::trace::{Record, What};
 
 use super::cluster::{Fault, Role, Roster, Trouble, Update};
 use super::journal::Journal;
 use super::step::{Act, Step};
-use crate::reading::account::{self, FaultKind, KnownFaults, Target};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Processes {
-    pub faults: KnownFaults,
+    /// The processes that each fault has hit, by its label, which is all that the record of its end has.
+    hits: BTreeMap<Arc<str>, Vec<Process>>,
     /// The roles that records have shown.
     roles: BTreeMap<Process, Role>,
     /// Whether it is too late to learn which member led etcd at the start.
@@ -39,8 +40,8 @@ impl Processes {
     }
 
     /// Handles the next record; `at` is its time since the script's start. [ns]
-    pub fn take(&mut self, record: &Record, at: u64, setup: &Setup, journal: &mut Journal) {
-        let Some((act, updates)) = self.news(record, setup, journal) else { return };
+    pub fn take(&mut self, record: &Record, at: u64, journal: &mut Journal) {
+        let Some((act, updates)) = self.news(record, journal) else { return };
         for update in &updates {
             if let Update::Process(process, role) = update {
                 self.roles.insert(*process, *role);
@@ -49,11 +50,11 @@ impl Processes {
         let mut step = Step { record: record.id.0, cause: 0, at, act, object: None, updates };
         // A fault and the ends or starts of the processes that it hits are one step, in whichever order they come.
         if matches!(step.act, Act::Fault { .. }) {
-            while journal.steps.last().is_some_and(|last| self.is_part_of_fault(last, &step, setup, &journal.roster)) {
+            while journal.steps.last().is_some_and(|last| self.is_part_of_fault(last, &step)) {
                 step.updates.extend(journal.pop_if(|_| true).expect("the journal has a last step").updates);
             }
         } else if let Some(last) = journal.steps.last()
-            && self.is_part_of_fault(&step, last, setup, &journal.roster)
+            && self.is_part_of_fault(&step, last)
             && let Some(last) = journal.edit(last.record)
         {
             last.updates.extend(step.updates);
@@ -62,22 +63,24 @@ impl Processes {
         journal.add(step);
     }
 
-    fn is_part_of_fault(&self, part: &Step, fault: &Step, setup: &Setup, roster: &Roster) -> bool {
+    fn is_part_of_fault(&self, part: &Step, fault: &Step) -> bool {
         match (&fault.act, &part.act) {
             (Act::Fault { name, is_over: true }, Act::Starts(process))
             | (Act::Fault { name, is_over: false }, Act::Ends(process, _)) => {
-                part.at == fault.at && effect_of(&self.faults.get(name, setup), roster).hits.contains(process)
+                part.at == fault.at && self.hits.get(name).is_some_and(|hits| hits.contains(process))
             }
             _ => false,
         }
     }
 
-    fn news(&mut self, record: &Record, setup: &Setup, journal: &mut Journal) -> Option<(Act, Vec<Update>)> {
+    fn news(&mut self, record: &Record, journal: &mut Journal) -> Option<(Act, Vec<Update>)> {
         let becomes = |act, process, role| Some((act, vec![Update::Process(process, role)]));
         match (&record.note.what, process(record.note.by)) {
-            (What::FaultBegan { fault: name }, _) => {
-                let update =
-                    Update::Fault(name.clone(), Some(effect_of(&self.faults.get(name, setup), &journal.roster)));
+            (What::FaultBegan { fault }, _) => {
+                let name = &fault.label;
+                let effect = effect_of(fault, &journal.roster);
+                self.hits.insert(name.clone(), effect.hits.clone());
+                let update = Update::Fault(name.clone(), Some(effect));
                 Some((Act::Fault { name: name.clone(), is_over: false }, vec![update]))
             }
             (What::FaultEnded { fault: name }, _) => {
@@ -160,7 +163,7 @@ fn process(agent: Agent) -> Option<Process> {
 }
 
 /// What a fault does to which processes.
-fn effect_of(fault: &account::Fault, roster: &Roster) -> Fault {
+fn effect_of(fault: &FaultNote, roster: &Roster) -> Fault {
     let other = |words: &str| Trouble::Other(words.to_owned());
     let trouble = match fault.kind() {
         Some(FaultKind::NoPower) => Trouble::NoPower,
@@ -189,7 +192,10 @@ fn effect_of(fault: &account::Fault, roster: &Roster) -> Fault {
     // The other side of a cut works as before.
     let all = fault.targets.values().flatten().filter(|_| fault.cut_off.is_empty());
     let hits: BTreeSet<Process> = all.chain(&fault.cut_off).filter_map(|target| process_of(target, roster)).collect();
-    Fault { trouble, hits: hits.into_iter().collect() }
+    let is_of_runtime = matches!(fault.targets.get(&FaultKind::Down).map(Vec::as_slice), Some([Target::Node(_)]));
+    let subject =
+        fault.names.first().map(|name| if is_of_runtime { format!("containerd of {name}") } else { name.clone() });
+    Fault { trouble, subject, hits: hits.into_iter().collect() }
 }
 
 /// A node stands for its kubelet.

@@ -68,7 +68,7 @@ impl Selection<'_> {
         let is_short = (self.from.is_some() || self.to.is_some()) && within.len() <= MAX_STEPS;
         let mut places = match &chain {
             _ if self.detail == Detail::High || is_short => within,
-            Some(chain) => self.with_faults(steps, &within, chain),
+            Some(chain) => self.add_faults(steps, &within, chain),
             None => changes(journal, &within),
         };
         let is_detail = |place: &usize| matches!(steps[*place].act, Act::Write { .. } | Act::Watch { .. });
@@ -137,7 +137,7 @@ impl Selection<'_> {
     }
 
     /// A chain with the faults under which it happens, its webhooks, and what happens to processes meanwhile.
-    fn with_faults(&self, steps: &[Step], within: &[usize], chain: &[usize]) -> Vec<usize> {
+    fn add_faults(&self, steps: &[Step], within: &[usize], chain: &[usize]) -> Vec<usize> {
         let mut active: Vec<(&str, usize)> = Vec::new();
         for place in within.iter().take_while(|place| **place < chain[0]) {
             match &steps[*place].act {

@@ -218,12 +218,12 @@ fn pod(step: PodStep, is_news: bool, kubelet: &str, detail: &str, pod: &str) -> 
 }
 
 fn fault(name: &str, step: &Step) -> String {
-    let subject = name.trim_end_matches(" down").replacen('/', " ", 1);
-    match step.updates.first() {
-        Some(Update::Fault(_, Some(fault))) if fault.trouble == Trouble::NoPower => {
-            format!("a fault: {subject} loses power; the API server does not know yet")
+    let Some(Update::Fault(_, Some(fault))) = step.updates.first() else { return format!("a fault: {}", quoted(name)) };
+    match (&fault.trouble, &fault.subject) {
+        (Trouble::NoPower, Some(subject)) => {
+            format!("a fault: {} loses power; the API server does not know yet", subject.replacen('/', " ", 1))
         }
-        _ if name.ends_with(" down") => format!("a fault: {} goes down", quoted(name.trim_end_matches(" down"))),
+        (Trouble::Down, Some(subject)) => format!("a fault: {} goes down", quoted(subject)),
         _ => format!("a fault: {}", quoted(name)),
     }
 }

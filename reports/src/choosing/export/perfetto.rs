@@ -177,7 +177,7 @@ impl<'a, W: Write> Perfetto<'a, W> {
             What::Etcd(note) => self.etcd(record, note, at),
             What::FaultBegan { fault } => {
                 let of = Of::Fault(fault.to_string());
-                self.begin(of, by, "faults", fault, BTreeMap::new(), record, at).map(Some)
+                self.begin(of, by, "faults", &fault.label, BTreeMap::new(), record, at).map(Some)
             }
             What::FaultEnded { fault } => self.end(&Of::Fault(fault.to_string()), at, None),
             What::Container(note) => self.container(record, note, at),

@@ -8,16 +8,15 @@ use kernel::sort::SharedSort;
 use protocol::client::Agent;
 use protocol::process::Process;
 use protocol::setup::Setup;
+use protocol::trace::fault::FaultNote;
 use protocol::trace::{Record, What};
 
 use super::drawing::Window;
 use crate::layout::timeline::Band;
-use crate::reading::account::KnownFaults;
 
 pub(super) struct Faults<'a> {
     window: Window,
     setup: &'a Setup,
-    pub known: KnownFaults,
     /// The nodes of each fault that switches machines off, by its label.
     power_losses: BTreeMap<String, BTreeSet<String>>,
     /// Active faults and their start.
@@ -27,21 +26,14 @@ pub(super) struct Faults<'a> {
 
 impl<'a> Faults<'a> {
     pub fn new(window: Window, setup: &'a Setup) -> Self {
-        Faults {
-            window,
-            setup,
-            known: KnownFaults::default(),
-            power_losses: BTreeMap::new(),
-            open: BTreeMap::new(),
-            bands: Vec::new(),
-        }
+        Faults { window, setup, power_losses: BTreeMap::new(), open: BTreeMap::new(), bands: Vec::new() }
     }
 
     pub fn take(&mut self, record: &Record) {
         match &record.note.what {
             What::FaultBegan { fault } => {
                 self.note_power_loss(fault);
-                self.began(fault, record.at);
+                self.began(&fault.label, record.at);
             }
             What::FaultEnded { fault } => self.ended(fault, record.at),
             What::Ended { .. } | What::Etcd(EtcdNote::Stopped) => {
@@ -74,11 +66,10 @@ impl<'a> Faults<'a> {
         self.open.keys().filter_map(|label| self.power_losses.get(label)).any(|nodes| nodes.contains(&*node.name))
     }
 
-    fn note_power_loss(&mut self, label: &str) {
-        let fault = self.known.get(label, self.setup);
+    fn note_power_loss(&mut self, fault: &FaultNote) {
         let nodes: BTreeSet<String> = fault.nodes_without_power().map(str::to_owned).collect();
         if !nodes.is_empty() {
-            self.power_losses.insert(label.to_owned(), nodes);
+            self.power_losses.insert(fault.label.to_string(), nodes);
         }
     }
 

@@ -53,8 +53,6 @@ use self::scheduler::Schedulers;
 use self::traffic::Users;
 pub(crate) use self::traffic::count_losses;
 use crate::layout::timeline::{Band, Lane, LaneGroup, Mark, PodBar, PodGroups, SpanKind, Timeline};
-use crate::reading::account::KnownFaults;
-pub(crate) use crate::reading::account::zone_of;
 
 /// Builds a timeline from records that are passed one by one, so that they need not be in memory together.
 pub(crate) struct Builder<'a> {
@@ -90,12 +88,6 @@ impl<'a> Builder<'a> {
             pods: Pods::new(window),
             faults: Faults::new(window, setup),
         }
-    }
-
-    /// Takes the kinds and targets of faults from the run's account, and not from their labels.
-    pub fn with_faults(mut self, known: KnownFaults) -> Self {
-        self.faults.known = known;
-        self
     }
 
     /// Handles the next record, which must not be a duplicate: see [`Reported`]. Records after the end are ignored.
@@ -226,13 +218,11 @@ impl Reported {
 pub fn marks_and_faults(
     records: &[Record],
     setup: &Setup,
-    known: KnownFaults,
     Range { start: zero, end }: Range<Instant>,
 ) -> (Vec<Mark>, Vec<Band>) {
     let window = Window { zero, end };
     let mut clients = Clients::new(window);
     let mut faults = Faults::new(window, setup);
-    faults.known = known;
 
     for record in records.iter().take_while(|record| record.at <= end) {
         clients.take(record);

@@ -29,7 +29,7 @@ use crate::layout::timeline::{Lane, LaneGroup, SpanKind, Tick, TickKind, Timelin
 use crate::painting::canvas::Scene;
 use crate::painting::size::Size;
 use crate::painting::theme::Theme;
-use crate::reading::account::{Account, KnownFaults};
+use crate::reading::account::Account;
 
 /// The kinds of pictures.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -161,11 +161,6 @@ impl<'a> Facts<'a> {
             queues: Queues::new(zero, end),
             losses: Losses::new(zero, end),
         }
-    }
-
-    /// Takes the kinds and targets of faults from the run's account, and not from their labels.
-    pub fn with_faults(self, known: KnownFaults) -> Self {
-        Facts { timeline: self.timeline.with_faults(known), ..self }
     }
 
     /// Adds the pods that exist when the script starts.

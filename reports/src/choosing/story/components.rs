@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use protocol::client::Agent;
 use protocol::process::Process;
 use protocol::setup::Setup;
+use protocol::trace::fault::{FaultKind, FaultNote, Target};
 
 use super::log::{Act, Log};
-use crate::reading::account::{Fault, FaultKind, Target};
 
 const REGISTRY: &str = "registry";
 
@@ -35,10 +35,10 @@ impl Component {
         }
 
         let faults = log.landmarks.iter().filter_map(|place| match &log.entry(*place).act {
-            Act::FaultBegan(label) => Some(log.faults.get(label, setup)),
+            Act::FaultBegan(fault) => Some(&**fault),
             _ => None,
         });
-        let mut names = faults.flat_map(|fault| list_own_names(&fault)).chain([REGISTRY.to_owned()]);
+        let mut names = faults.flat_map(list_own_names).chain([REGISTRY.to_owned()]);
         let name = names.find(|name| simplify(name) == wanted)?;
         Some(Component { name, processes: BTreeMap::new(), is_whole: true })
     }
@@ -60,7 +60,7 @@ impl Component {
     }
 
     /// Whether a fault disturbs the component without ending a process, which would have a record of its own.
-    pub fn is_disturbed_by(&self, fault: &Fault, setup: &Setup) -> bool {
+    pub fn is_disturbed_by(&self, fault: &FaultNote, setup: &Setup) -> bool {
         if self.processes.is_empty() {
             return list_own_names(fault).contains(&self.name);
         }
@@ -93,7 +93,7 @@ fn name_program(process: Process, setup: &Setup) -> String {
 }
 
 /// The targets of a fault that are neither processes nor objects.
-fn list_own_names(fault: &Fault) -> Vec<String> {
+fn list_own_names(fault: &FaultNote) -> Vec<String> {
     if fault.kind() == Some(FaultKind::Registry) {
         return vec![REGISTRY.to_owned()];
     }

@@ -232,8 +232,8 @@ impl Reader<'_> {
         let log = self.log;
         let component = self.component;
         match &log.entry(place).act {
-            Act::FaultBegan(label) if component.is_disturbed_by(&log.faults.get(label, log.setup), log.setup) => {
-                self.open.insert((ComponentState::Disturbed, label.to_string()), self.episodes.len());
+            Act::FaultBegan(fault) if component.is_disturbed_by(fault, log.setup) => {
+                self.open.insert((ComponentState::Disturbed, fault.label.to_string()), self.episodes.len());
                 self.add(ComponentState::Disturbed, &component.name, place);
             }
             Act::FaultEnded(label) => self.end(ComponentState::Disturbed, label, place),

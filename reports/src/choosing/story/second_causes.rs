@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use kernel::sort::SharedSort;
 use protocol::client::Agent;
 use protocol::trace::Awaited;
+use protocol::trace::fault::{FaultKind, FaultNote};
 
 use super::Story;
 use super::chain::chain;
@@ -12,7 +13,6 @@ use super::log::{Act, Log, Place};
 use super::steps::WAIT;
 use super::text::instant;
 use super::words;
-use crate::reading::account::FaultKind;
 
 /// Limit on the second causes that one story explains, and on those that are compared for that.
 const MAX_TOLD: usize = 2;
@@ -45,8 +45,8 @@ pub(super) fn explain(log: &Log<'_>, links: &[Place], namespace: &str, all: bool
     stories
 }
 
-fn disturbs_watches(log: &Log<'_>, fault: &str) -> bool {
-    matches!(log.faults.get(fault, log.setup).kind(), Some(FaultKind::WatchDelay | FaultKind::WatchDrop))
+fn disturbs_watches(fault: &FaultNote) -> bool {
+    matches!(fault.kind(), Some(FaultKind::WatchDelay | FaultKind::WatchDrop))
 }
 
 /// Another command's write that a delayed reconcile has read together with the write in the chain.
@@ -91,7 +91,7 @@ fn find_second_cause(log: &Log<'_>, place: Place) -> Option<SecondCause> {
             match second {
                 Act::Rules => "Where the old rules came from:".to_owned(),
                 Act::Traffic(_) => return None,
-                Act::FaultBegan(label) if disturbs_watches(log, label) => "What delayed the new rules:".to_owned(),
+                Act::FaultBegan(fault) if disturbs_watches(fault) => "What delayed the new rules:".to_owned(),
                 _ => "Why the pod in the old rules did not answer:".to_owned(),
             }
         }

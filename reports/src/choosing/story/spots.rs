@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use objects::{Key, Kind};
 use protocol::client::Agent;
 use protocol::process::Process;
+use protocol::trace::fault::{FaultNote, Target};
 use protocol::trace::note::Change;
 
 use super::bursts::{Burst, list_bursts};
@@ -18,7 +19,6 @@ use super::outages::{Episode, list_episodes};
 use super::owners::Owners;
 use super::{Story, text, waits};
 use crate::painting::canvas::{Area, Region, RowSubject, Scene};
-use crate::reading::account::{Fault, Target};
 
 /// A part of a chart that has a story.
 pub(crate) struct Spot {
@@ -91,7 +91,7 @@ impl Finder<'_> {
             RowSubject::Faults(name) => {
                 let Some(component) = Component::find(self.log, name) else {
                     let is_of_pods =
-                        |fault: &Fault| fault.targets.values().flatten().any(|it| matches!(it, Target::Pods(_)));
+                        |fault: &FaultNote| fault.targets.values().flatten().any(|it| matches!(it, Target::Pods(_)));
                     return list_bars(row, |start, _| self.find_fault(start, is_of_pods));
                 };
                 let episodes = list_episodes(self.log, &component);
@@ -160,9 +160,8 @@ impl Finder<'_> {
         // A plot leaves out the pods of a node without power before any write says so.
         for place in &log.landmarks {
             let entry = log.entry(*place);
-            let Act::FaultBegan(label) = &entry.act else { continue };
+            let Act::FaultBegan(fault) = &entry.act else { continue };
             let has_pod = |node| pods.iter().any(|pod| find_node(log, pod, entry.at) == Some(node));
-            let fault = log.faults.get(label, log.setup);
             if fault.nodes_without_power().any(has_pod) {
                 changes.insert(entry.at, Topic::Record(*place));
             }
@@ -226,10 +225,10 @@ impl Finder<'_> {
     }
 
     /// `None` unless exactly one such fault begins at the instant.
-    fn find_fault(&self, at: i64, fits: impl Fn(&Fault) -> bool) -> Option<Topic> {
+    fn find_fault(&self, at: i64, fits: impl Fn(&FaultNote) -> bool) -> Option<Topic> {
         let log = self.log;
         let faults = log.list_at(at).filter(|place| match &log.entry(*place).act {
-            Act::FaultBegan(label) => fits(&log.faults.get(label, log.setup)),
+            Act::FaultBegan(fault) => fits(fault),
             _ => false,
         });
         if let [only] = Vec::from_iter(faults)[..] { Some(Topic::Record(only)) } else { None }

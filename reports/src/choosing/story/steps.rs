@@ -358,7 +358,7 @@ impl Grouping<'_> {
             Act::Traffic(_) => Action::Other("sends requests"),
             Act::Rules => Action::Other("writes the rules of its node"),
             Act::Member(note) => Action::Member(*note),
-            Act::FaultBegan(fault) => Action::Fault(fault.clone()),
+            Act::FaultBegan(fault) => Action::Fault(fault.label.clone()),
             Act::FaultEnded(fault) => Action::FaultEnds(fault.clone()),
             Act::Started => Action::ProcessStarts,
             Act::Ended(how) => Action::ProcessEnds(*how),

@@ -57,7 +57,8 @@ fn describe_delivery(log: &Log<'_>, span: &Span) -> String {
         Some(Act::Reply { verb: Verb::Watch | Verb::List, .. }) => {
             "misses the change until it has a new watch".to_owned()
         }
-        Some(Act::FaultBegan(fault) | Act::FaultEnded(fault)) => format!("is held up by the fault: {fault}"),
+        Some(Act::FaultBegan(fault)) => format!("is held up by the fault: {fault}"),
+        Some(Act::FaultEnded(label)) => format!("is held up by the fault: {label}"),
         _ => "waits for a message that is held up".to_owned(),
     }
 }

@@ -156,7 +156,7 @@ fn find_first_record(log: &Log<'_>, trouble: &Trouble) -> Option<Place> {
     let pods = list_pods(log, &Owners::new(log), object);
     let nodes = Vec::from_iter(pods.iter().filter_map(|pod| super::spots::find_node(log, pod, start)));
     let is_loss_of_power = |place: &Place| match &log.entry(*place).act {
-        Act::FaultBegan(label) => log.faults.get(label, log.setup).nodes_without_power().any(|it| nodes.contains(&it)),
+        Act::FaultBegan(fault) => fault.nodes_without_power().any(|it| nodes.contains(&it)),
         _ => false,
     };
     let mut places = Vec::from_iter(landmarks.filter(is_loss_of_power));

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use protocol::process::Process;
-use protocol::setup::Setup;
+use protocol::trace::fault::{FaultKind, FaultNote, Target};
 use serde::{Deserialize, Serialize};
 
 use super::{Nanos, Refusal, Steps, Subject};
@@ -70,63 +69,6 @@ pub struct Fault {
     pub expires_watches: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum FaultKind {
-    NoPower,
-    ShutDown,
-    /// A process is killed or stopped.
-    Down,
-    Hang,
-    /// Links are cut. The targets are both their ends.
-    Partition,
-    /// Links lose or delay messages.
-    BadLink,
-    SlowDisk,
-    FullDisk,
-    SlowCpu,
-    ClockSkew,
-    WatchDelay,
-    WatchDrop,
-    Registry,
-    Pressure,
-    PodNetwork,
-    Webhook,
-    /// The pods of an application fail, or their network does.
-    Pods,
-    /// Volumes grow, or cannot be mounted.
-    Volume,
-    /// A device has failed.
-    Device,
-}
-
-/// What a fault strikes. Processes of one kind are numbered from 0; those on nodes have the node's name.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Target {
-    Node(String),
-    Kubelet(String),
-    KubeProxy(String),
-    Etcd(u8),
-    ApiServer(u8),
-    ControllerManager(u8),
-    Scheduler(u8),
-    CustomController(u8),
-    /// The clients outside of the cluster, such as kubectl.
-    Outside,
-    /// A host or an image; `None` for all.
-    Registry(Option<String>),
-    Webhook(String),
-    /// Pods as the script has named them: `deployment/web`, `1 of app=web -n shop`.
-    Pods(String),
-    /// Volumes as the script has named them: `pvc/data`, `cache of deployment/web`, or their server.
-    Volume(String),
-    /// `gpu-0 of worker-1`
-    Device(String),
-}
-
 /// A kubectl or etcdctl that has ended with an error.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -142,7 +84,7 @@ pub struct FailedCommand {
 }
 
 impl Fault {
-    /// Its kind; the first, if it has several. `None` if a trace has only a label of an unknown form.
+    /// Its kind; the first, if it has several. `None` if an older trace has only a label of an unknown form.
     pub fn kind(&self) -> Option<FaultKind> {
         self.targets.keys().next().copied()
     }
@@ -152,29 +94,10 @@ impl Fault {
     }
 }
 
-impl Target {
-    /// What follows the short name of a script's webhook.
-    pub(crate) const WEBHOOK_DOMAIN: &str = ".wavetank.dev";
-
-    /// `None` for a process of a node that the cluster does not have.
-    pub fn of(process: Process, setup: &Setup) -> Option<Target> {
-        let name = |node: u32| setup.nodes.get(node as usize).map(|node| node.name.to_string());
-        Some(match process {
-            Process::Etcd(number) => Target::Etcd(number),
-            Process::ApiServer(number) => Target::ApiServer(number),
-            Process::ControllerManager(number) => Target::ControllerManager(number),
-            Process::Scheduler(number) => Target::Scheduler(number),
-            Process::Custom(number) => Target::CustomController(number),
-            Process::Kubelet(node) => Target::Kubelet(name(node)?),
-            Process::Proxy(node) => Target::KubeProxy(name(node)?),
-        })
-    }
-
-    /// The node that it is, or runs on.
-    pub(crate) fn node(&self) -> Option<&str> {
-        match self {
-            Target::Node(node) | Target::Kubelet(node) | Target::KubeProxy(node) => Some(node),
-            _ => None,
-        }
+/// Without its times and workloads.
+impl From<&FaultNote> for Fault {
+    fn from(note: &FaultNote) -> Self {
+        let FaultNote { label, targets, names, cut_off, expires_watches } = note.clone();
+        Fault { label: label.to_string(), targets, names, cut_off, expires_watches, ..Fault::default() }
     }
 }

@@ -6,8 +6,6 @@
 pub mod allocation;
 mod cluster;
 pub mod details;
-mod fault_labels;
-mod known_faults;
 mod lost_requests;
 mod messages;
 mod outages;
@@ -26,11 +24,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use diagnosis::evidence::Evidence;
+pub use protocol::trace::fault::{FaultKind, Target};
 use serde::{Deserialize, Serialize};
 
-pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, FaultKind, Node, NodeState, Target};
-pub(crate) use self::fault_labels::zone_of;
-pub use self::known_faults::KnownFaults;
+pub use self::cluster::{Condition, CustomResource, FailedCommand, Fault, Node, NodeState};
 pub use self::lost_requests::{BrokenLink, Gap, StartSource};
 pub use self::messages::QuotaExcess;
 pub(crate) use self::messages::RequestStage;

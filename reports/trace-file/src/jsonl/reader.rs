@@ -24,6 +24,7 @@ use protocol::trace::note::{
 use protocol::trace::{Awaited, Note, Origin, Record, Wait, What};
 use protocol::traffic::Loss;
 
+mod fault;
 mod fields;
 mod scheduling;
 
@@ -153,7 +154,7 @@ impl Reader {
             "exited" => What::Exited { code: fields.number(fields.code, "code")? },
             "mark" => What::Mark { text: text(&fields.text) },
             "remark" => What::Remark { text: text(&fields.text) },
-            "fault-began" => What::FaultBegan { fault: text(&fields.fault) },
+            "fault-began" => What::FaultBegan { fault: fault::read(fields).into() },
             "fault-ended" => What::FaultEnded { fault: text(&fields.fault) },
             "request" => What::Request {
                 from: self.agent(&fields.from).ok_or(Missing::Unknown)?,

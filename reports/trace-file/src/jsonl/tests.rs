@@ -16,6 +16,7 @@ use protocol::profiles;
 use protocol::request::{Subresource, Verb};
 use protocol::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
 use protocol::trace::Note;
+use protocol::trace::fault::{FaultKind, FaultNote, Target};
 use protocol::trace::note::{
     ContainerNote, ContainerStep, Passing, PodState, PodStep, Scaling, Scheduling, TrafficStep, WebhookCall,
 };
@@ -262,6 +263,10 @@ fn rows(heading: &str) -> impl Iterator<Item = Vec<String>> {
 
 fn flatten(path: &str, value: &Value, into: &mut BTreeSet<String>) {
     match value {
+        // The schema explains the kinds and targets of faults in a section of their own.
+        _ if path == "targets" || path == "cut_off" => {
+            into.insert(path.to_owned());
+        }
         Value::Object(fields) => {
             for (key, value) in fields {
                 let dot = if path.is_empty() { "" } else { "." };
@@ -313,8 +318,8 @@ fn next(what: &What) -> Option<What> {
         What::Command { .. } => What::Exited { code: -1 },
         What::Exited { .. } => What::Mark { text: "now".into() },
         What::Mark { .. } => What::Remark { text: "so".into() },
-        What::Remark { .. } => What::FaultBegan { fault: "etcd-0: slow disk".into() },
-        What::FaultBegan { fault } => What::FaultEnded { fault: fault.clone() },
+        What::Remark { .. } => What::FaultBegan { fault: make_fault().into() },
+        What::FaultBegan { fault } => What::FaultEnded { fault: fault.label.clone() },
         What::FaultEnded { .. } => What::Request { from: Agent::Scheduler(0), verb, subresource },
         What::Request { .. } => {
             let code = 404;
@@ -402,6 +407,30 @@ fn next(what: &What) -> Option<What> {
     })
 }
 
+/// A fault in which no field is empty.
+fn make_fault() -> FaultNote {
+    let mut fault = FaultNote::new("worker-1 cut off from etcd-0", &["worker-1", "etcd-0"]);
+    let kubelet = Target::Kubelet("worker-1".to_owned());
+    fault.targets.insert(FaultKind::Partition, vec![kubelet.clone(), Target::Etcd(0), Target::Outside]);
+    fault.targets.insert(FaultKind::Registry, vec![Target::Registry(None)]);
+    fault.cut_off.push(kubelet);
+    fault.expires_watches = true;
+    fault
+}
+
+#[test]
+fn the_schema_lists_every_kind_and_target_of_a_fault() {
+    let kinds = crate::packed::variants::<FaultKind>().into_iter().map(|kind| serde_json::json!(kind));
+    let targets = crate::packed::variants::<Target>().into_iter().map(|target| serde_json::json!(target));
+    let section = SCHEMA.split("\n## ").find(|section| section.starts_with("Faults")).unwrap();
+    let values = Vec::from_iter(kinds.chain(targets));
+    assert_eq!(values.len(), 19 + 14);
+    for value in values {
+        let word = value.as_str().unwrap_or_else(|| value.as_object().unwrap().keys().next().unwrap());
+        assert!(section.contains(&format!("`{word}`")), "{word} is not in the schema");
+    }
+}
+
 /// An explanation in which no field is empty.
 fn explanation(node: &std::sync::Arc<str>) -> Explanation {
     let reasons = vec!["Insufficient cpu".to_owned()];
@@ -432,6 +461,7 @@ fn explanation(node: &std::sync::Arc<str>) -> Explanation {
 fn without_optional_fields(what: &What) -> Option<What> {
     let none = || "".into();
     Some(match what.clone() {
+        What::FaultBegan { fault } => What::FaultBegan { fault: FaultNote::new(&fault.label, &[]).into() },
         What::Request { from, verb, .. } => What::Request { from, verb, subresource: Subresource::None },
         What::Reply { to, verb, steps, .. } => {
             What::Reply { to, verb, subresource: Subresource::None, code: 200, reason: "".into(), steps }

@@ -11,6 +11,7 @@ use protocol::client::Agent;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Throttling, Verb};
 use protocol::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
+use protocol::trace::fault::{FaultKind, FaultNote, Target};
 use protocol::trace::note::{
     Change, ContainerNote, ContainerStep, Passing, PodState, PodStep, RequestDetails, Scaling, Scheduling, TrafficStep,
     WebhookCall, What,
@@ -192,6 +193,17 @@ variants!(PodStep:
     11 Terminated,
 );
 
+variants!(FaultKind:
+    0 NoPower, 1 ShutDown, 2 Down, 3 Hang, 4 Partition, 5 BadLink, 6 SlowDisk, 7 FullDisk, 8 SlowCpu, 9 ClockSkew,
+    10 WatchDelay, 11 WatchDrop, 12 Registry, 13 Pressure, 14 PodNetwork, 15 Webhook, 16 Pods, 17 Volume, 18 Device,
+);
+
+variants!(Target:
+    0 Node(name), 1 Kubelet(node), 2 KubeProxy(node), 3 Etcd(member), 4 ApiServer(number), 5 ControllerManager(number),
+    6 Scheduler(number), 7 CustomController(number), 8 Outside, 9 Registry(name), 10 Webhook(name), 11 Pods(name),
+    12 Volume(name), 13 Device(name),
+);
+
 variants!(Phase: 0 Pending, 1 Running, 2 Succeeded, 3 Failed, 4 Unknown);
 variants!(ConditionStatus: 0 True, 1 False, 2 Unknown);
 variants!(EventType: 0 Normal, 1 Warning);
@@ -207,6 +219,7 @@ fields!(PodState: phase, bound, ready, deleting, failing);
 fields!(Scheduling: node, message, evaluated, explanation);
 fields!(Scaling: current, proposed, replicas, held, measured, age);
 fields!(Passing: flow, step, at, why, lost, lasted, via);
+fields!(FaultNote: label, targets, names, cut_off, expires_watches);
 fields!(WebhookCall: webhook, outcome, took);
 fields!(RequestDetails: user, version, dry_run, throttling, queued);
 fields!(Throttling: wait, qps);
@@ -281,6 +294,16 @@ impl Packed for Origin {
 
     fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
         Origin::ALL.get(usize::from(from.byte()?)).copied()
+    }
+}
+
+impl Packed for std::sync::Arc<FaultNote> {
+    fn pack(&self, out: &mut Packer) {
+        FaultNote::pack(self, out);
+    }
+
+    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
+        Packed::unpack(from).map(std::sync::Arc::new)
     }
 }
 

@@ -3,6 +3,7 @@
 //! Static values (literals, kinds of objects) are written as an index into a table, [`Fixed`]: reading them allocates
 //! nothing and returns the same reference.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kernel::Duration;
@@ -303,6 +304,24 @@ impl<T: Packed> Packed for Vec<T> {
     fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
         let length = from.number()?;
         (0..length).map(|_| T::unpack(from)).collect()
+    }
+}
+
+impl<K: Packed + Ord, V: Packed> Packed for BTreeMap<K, V> {
+    fn pack(&self, out: &mut Packer) {
+        out.number(self.len() as u64);
+        for (key, value) in self {
+            key.pack(out);
+            value.pack(out);
+        }
+    }
+
+    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
+        let mut map = BTreeMap::new();
+        for _ in 0..from.number()? {
+            map.insert(K::unpack(from)?, V::unpack(from)?);
+        }
+        Some(map)
     }
 }
 

@@ -128,7 +128,7 @@ impl Bench<'_> {
 pub(crate) fn measure_trouble(session: &Session, gauge: &Gauge, window: (u64, u64)) -> Outcome {
     let measure = || {
         let mut observer = Observer::new(session.setup(), session.zero(), session.world().now(), session.present());
-        let mut log = Log::new(session.setup(), session.zero()).with_faults(session.known_faults());
+        let mut log = Log::new(session.setup(), session.zero());
         session.each(&mut |record| {
             observer.take(record);
             log.take(record);

@@ -9,6 +9,7 @@ use wavetank_engine::faults::{DropWhen, FaultId};
 use wavetank_engine::kernel::{Duration, Trouble};
 use wavetank_engine::kubelet::{Amount, Signal};
 use wavetank_engine::registry;
+use wavetank_engine::trace::fault::FaultKind;
 use wavetank_engine::world::CERTIFICATE_LIFETIME;
 
 const SECOND: Nanos = 1_000_000_000;
@@ -165,14 +166,15 @@ impl Fault {
                     world.trouble_link(a, b, Trouble::default());
                     world.mend_link(a, b);
                 }
-                let arrows = [
-                    format!("{from} cut off from {to}"),
-                    format!("{from} cannot send to {to}"),
-                    format!(" between {from} and {to}"),
-                ];
-                let over: Vec<String> = world.faults().map(str::to_owned).collect();
-                let over = over.into_iter().filter(|name| arrows.iter().any(|end| name.ends_with(end)));
-                over.for_each(|name| world.fault_ended(&name));
+                let mut over = Vec::new();
+                for struck in world.fault_log().iter().filter(|struck| struck.ended.is_none()) {
+                    let is_of_links = matches!(struck.note.kind(), Some(FaultKind::Partition | FaultKind::BadLink));
+                    if is_of_links && struck.note.names == [from.as_str(), to.as_str()] {
+                        over.push(struck.name.clone());
+                    }
+                }
+                over.sort();
+                over.iter().for_each(|name| world.fault_ended(name));
                 Ok(format!("healed: {from}, {to}"))
             }
             Fault::Disk { member, .. } => session.disk(member, DiskSpeed::default()),
@@ -208,6 +210,6 @@ impl Fault {
 /// Ends all faults whose names have this prefix.
 fn over(session: &mut Session, name: &str) -> Result<String, Diagnostic> {
     let faults = session.world().faults_in_force();
-    let ids: Vec<FaultId> = faults.filter(|(_, other, _)| other.starts_with(name)).map(|(id, ..)| id).collect();
+    let ids: Vec<FaultId> = faults.filter(|(_, other, _)| *other == name).map(|(id, ..)| id).collect();
     Ok(session.end_faults(&ids).join("; "))
 }

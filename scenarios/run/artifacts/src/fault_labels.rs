@@ -1,13 +1,20 @@
-//! Reads a fault from its label. This is the only reader of labels. It serves runs that have nothing better: a trace
-//! without its account, and an account of an earlier version.
+//! Gives the faults of older runs their kinds and targets, when such a run is opened.
+//!
+//! Traces of 0.1.3 and earlier have only a fault's label. The run's account has the rest, so the label is parsed only
+//! if there is no account, and for the fields that the first accounts lack. A new kind of fault needs nothing here.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use objects::labels::{ZONE, ZONE_BETA};
-use protocol::process::Process;
-use protocol::setup::{NodeSpec, Setup};
+use wavetank_engine::Setup;
+use wavetank_engine::process::Process;
+use wavetank_engine::registry::full_name;
+use wavetank_engine::trace::fault::{FaultKind, FaultNote, Target};
+use wavetank_reports::account::{Account, Fault};
 
-use super::{Account, Fault, FaultKind, Target};
+/// The faults of a stored account, by their labels.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct OlderFaults(BTreeMap<String, Arc<FaultNote>>);
 
 /// A phrase that only the labels of one kind contain, unless an earlier row applies.
 const PHRASES: [(&str, FaultKind); 22] = [
@@ -35,20 +42,34 @@ const PHRASES: [(&str, FaultKind); 22] = [
     ("registr", FaultKind::Registry),
 ];
 
-impl Account {
-    /// Adds what an account of an earlier version lacks: the names of its faults, and the sides of its partitions.
-    pub fn complete_faults(&mut self, setup: &Setup) {
-        for fault in self.faults.iter_mut().filter(|fault| fault.names.is_empty()) {
-            let labelled = read(&fault.label, setup);
-            fault.names = labelled.names;
-            fault.cut_off = labelled.cut_off;
+impl OlderFaults {
+    pub fn of(account: Account) -> Self {
+        let mut notes = BTreeMap::new();
+        for Fault { label, targets, names, cut_off, expires_watches, .. } in account.faults {
+            let note = FaultNote { label: label.as_str().into(), targets, names, cut_off, expires_watches };
+            notes.insert(label, Arc::new(note));
         }
+        OlderFaults(notes)
+    }
+
+    pub fn describe(&self, label: &str, setup: &Setup) -> Arc<FaultNote> {
+        self.0.get(label).cloned().unwrap_or_else(|| Arc::new(read(label, setup)))
     }
 }
 
-/// A fault without its times. A label of an unknown form gives no kind, and an unknown name no target.
-pub(super) fn read(label: &str, setup: &Setup) -> Fault {
-    let mut fault = Fault { label: label.to_owned(), ..Fault::default() };
+/// Adds what the first accounts lack: the names of their faults, and the sides of their partitions.
+pub(crate) fn complete_account(account: &mut Account, setup: &Setup) {
+    let lacks_names = |fault: &&mut Fault| fault.names.is_empty() && fault.kind() != Some(FaultKind::Registry);
+    for fault in account.faults.iter_mut().filter(lacks_names) {
+        let labelled = read(&fault.label, setup);
+        fault.names = labelled.names;
+        fault.cut_off = labelled.cut_off;
+    }
+}
+
+/// A label of an unknown form gives no kind, and an unknown name no target.
+fn read(label: &str, setup: &Setup) -> FaultNote {
+    let mut fault = FaultNote::new(label, &[]);
     let kind = kind(label);
     fault.targets.extend(kind.map(|kind| (kind, targets(label, kind, setup))));
 
@@ -62,11 +83,6 @@ pub(super) fn read(label: &str, setup: &Setup) -> Fault {
         fault.cut_off = targets(sides.map_or(label, |(first, _)| first), FaultKind::Partition, setup);
     }
     fault
-}
-
-pub(crate) fn zone_of(node: &NodeSpec) -> Option<&str> {
-    let label = |name: &str| node.labels.iter().find(|(key, _)| &**key == name).map(|(_, zone)| &**zone);
-    label(ZONE).or_else(|| label(ZONE_BETA))
 }
 
 fn kind(label: &str) -> Option<FaultKind> {
@@ -101,7 +117,7 @@ fn targets(label: &str, kind: FaultKind, setup: &Setup) -> Vec<Target> {
 fn registry(words: &[&str]) -> Option<Target> {
     Some(Target::Registry(match words {
         ["all", ..] => None,
-        ["registry", "of", image, ..] | ["the", .., image] => Some(protocol::image_registry::full_name(image)),
+        ["registry", "of", image, ..] | ["the", .., image] => Some(full_name(image)),
         ["registry", host, ..] => Some((*host).to_owned()),
         _ => return None,
     }))
@@ -125,7 +141,7 @@ fn processes(word: &str, setup: &Setup) -> Vec<Process> {
     let zone = word.strip_prefix("zone/");
     let nodes = (0..)
         .zip(&setup.nodes)
-        .filter(|(_, node)| word == "nodes" || &*node.name == name || zone.is_some() && zone_of(node) == zone);
+        .filter(|(_, node)| word == "nodes" || &*node.name == name || zone.is_some() && node.zone() == zone);
 
     let replicas = Process::control_plane(setup).filter(|process| {
         let name = process.name(setup);

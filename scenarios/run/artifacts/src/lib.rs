@@ -8,6 +8,7 @@
 //! * [`lesson`] – the text of a page or script with the results of its commands, for sites and slides.
 //! * [`writer`] – writes all files of all commands; `manifest` – the list that distinguishes them from the user's.
 //! * `recipe` – what it takes to repeat a run.
+//! * `fault_labels` – gives the faults of older runs their kinds and targets.
 //! * `unlisted` – recognises files of versions without a manifest.
 //! * [`own_figures`] – the figures that a script has drawn, for exports.
 //! * [`stored`] – opens the folder of a finished run; [`files`] – reads other files of the user.
@@ -15,6 +16,7 @@
 
 mod account_file;
 pub mod charts;
+mod fault_labels;
 pub mod files;
 mod format;
 pub mod lesson;

@@ -124,7 +124,7 @@ fn draw_lesson(run: &Run, chart_data: &ChartData, theme: &Theme) -> Result<Chart
     let mut chart = join_scenes("Lesson", &light, &dark)?;
     let Some(session) = &run.session else { return Ok(chart) };
 
-    let mut log = Log::new(session.world().setup(), session.zero()).with_faults(session.known_faults());
+    let mut log = Log::new(session.world().setup(), session.zero());
     // A run that has lost a part of its trace warns of that, and still gets its page.
     if session.each_record(Wanted::All, |record| log.take(record)).is_ok() {
         chart.chains = Chains::of(&light, &log.with_run(chart_data));

@@ -5,7 +5,7 @@
 use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use diagnostics::{Diagnostic, PathText};
 use figures::chart_request::{Source, Unreadable, derived_account};
@@ -15,12 +15,13 @@ use simulation::project::{ProjectError, ProjectFile};
 use trace_file::jsonl::{Found, Header, PresentPod, Reader, TraceError};
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;
-use wavetank_engine::trace::Record;
-use wavetank_reports::account::{Account, KnownFaults};
+use wavetank_engine::trace::{Record, What};
+use wavetank_reports::account::Account;
 use wavetank_reports::history::History;
 use wavetank_reports::series::{Panel, read_csv};
 
 use crate::account_file::{AccountError, AccountFile};
+use crate::fault_labels::{self, OlderFaults};
 use crate::format::{FIGURES, LESSON, TRACE};
 use crate::manifest::Manifest;
 use crate::objects_file;
@@ -32,6 +33,8 @@ pub struct Stored {
     trace: PathBuf,
     header: Header,
     setup: Setup,
+    /// Read at the first fault whose record has only a label.
+    older_faults: OnceLock<OlderFaults>,
 }
 
 impl Source for Stored {
@@ -75,12 +78,6 @@ impl Source for Stored {
             ))),
         }
     }
-
-    fn known_faults(&self) -> KnownFaults {
-        // What is drawn from the trace alone must not fail for a damaged account.
-        let account = AccountFile::find(self.folder()).and_then(|file| self.read_account(&file).ok());
-        account.into_iter().flat_map(|account| account.faults).collect()
-    }
 }
 
 impl Stored {
@@ -104,7 +101,7 @@ impl Stored {
             header.complete(found);
         }
         let setup = header.setup();
-        let run = Stored { trace, header, setup };
+        let run = Stored { trace, header, setup, older_faults: OnceLock::new() };
         run.record_inputs();
         Ok(run)
     }
@@ -195,8 +192,22 @@ impl Stored {
 
     fn read_account(&self, file: &AccountFile<'_>) -> Result<Account, AccountError> {
         let mut account = file.read(&self.header)?;
-        account.complete_faults(&self.setup);
+        fault_labels::complete_account(&mut account, &self.setup);
         Ok(account)
+    }
+
+    /// Gives a fault of an older trace its kind and targets.
+    fn complete_fault(&self, record: &mut Record) {
+        if let What::FaultBegan { fault } = &mut record.note.what
+            && fault.targets.is_empty()
+        {
+            let older = self.older_faults.get_or_init(|| {
+                // What is drawn from the trace alone must not fail for a damaged account.
+                let account = AccountFile::find(self.folder()).and_then(|file| self.read_account(&file).ok());
+                account.map_or_else(OlderFaults::default, OlderFaults::of)
+            });
+            *fault = older.describe(&fault.label, &self.setup);
+        }
     }
 
     /// Passes all records to `take`, in order.
@@ -210,13 +221,14 @@ impl Stored {
         let mut last = None;
         while let Some(line) = lines.next()? {
             match reader.record(line) {
-                Ok(Some(record)) => {
+                Ok(Some(mut record)) => {
                     // Charts and exports keep a place for each id.
                     if last >= Some(record.id.0) || self.header.last.is_some_and(|last| record.id.0 > last) {
                         let why = format!("its id {} is out of order", record.id.0);
                         return Err(lines.problem(TraceError::Line { line: lines.number, why }));
                     }
                     last = Some(record.id.0);
+                    self.complete_fault(&mut record);
                     take(&record);
                 }
                 Ok(None) => {}

@@ -76,7 +76,6 @@ pub fn film(request: &FigureRequest, run: &dyn Source, theme: &Theme) -> Result<
     };
     let scope = request.of.as_ref().map(find_scope).transpose()?;
     let (mut narrator, mut journal) = Narrator::new(setup, zero, MAX_STEPS);
-    *narrator.known_faults() = run.known_faults();
     narrator.start_with_header(run.present(), setup, &mut journal);
     let mut has_server = !setup.nodes.is_empty() && !setup.only_etcd;
     let read = run.each(&mut |record| {

@@ -76,7 +76,7 @@ fn state(session: &Session) -> Value {
     let setup = world.setup();
     let faults = world.fault_log().iter().filter(|fault| fault.ended.is_none()).map(|fault| {
         let began = fault.began.since(session.zero()).as_nanos() / 1_000;
-        json!({"name": &*fault.name, "began": began, "mend": mend(&session.logged_fault(fault).names, &fault.parts)})
+        json!({"name": &*fault.name, "began": began, "mend": mend(&fault.note.names, &fault.parts)})
     });
     let members = (0..world.etcd().len() as u8).map(Process::Etcd);
     let processes = Process::control_plane(setup).chain(members);

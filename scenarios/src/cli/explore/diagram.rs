@@ -11,7 +11,6 @@ use wavetank_engine::Setup;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::trace::{Record, What};
 use wavetank_reports::Theme;
-use wavetank_reports::account::KnownFaults;
 use wavetank_reports::series::Panel;
 
 /// The time that is shown before the first request and after the last.
@@ -84,9 +83,5 @@ impl Source for RedactedRun<'_> {
 
     fn panels(&self) -> Vec<Panel> {
         Source::panels(self.session)
-    }
-
-    fn known_faults(&self) -> KnownFaults {
-        Source::known_faults(self.session)
     }
 }

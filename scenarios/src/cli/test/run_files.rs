@@ -87,7 +87,7 @@ fn object_to_ask_about(session: &Session, failure: &str) -> Option<String> {
         Reverse((mention, is_short, workload.pods.changes().last().map(|(at, _)| *at)))
     });
 
-    let mut log = Log::new(Source::setup(session), Source::zero(session)).with_faults(session.known_faults());
+    let mut log = Log::new(Source::setup(session), Source::zero(session));
     Source::each(session, &mut |record| log.take(record)).ok()?;
 
     let has_answer = |object: &str, namespace: Option<&str>| {

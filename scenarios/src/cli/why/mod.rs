@@ -172,7 +172,7 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
 fn read_run(run: &Stored) -> Result<(Log<'_>, ChartData), CommandError> {
     let end = run.zero() + Duration::from_nanos(Source::end(run).unwrap_or(0));
     let mut observer = Observer::new(run.setup(), run.zero(), end, run.present());
-    let mut log = Log::new(run.setup(), run.zero()).with_faults(run.known_faults());
+    let mut log = Log::new(run.setup(), run.zero());
     run.each_record(|record| {
         observer.take(record);
         log.take(record);
@@ -201,7 +201,7 @@ fn find_story(log: &Log<'_>, args: &WhyArgs) -> Result<Story, CommandError> {
 
 /// All records of a run, for stories.
 pub(super) fn log_of(run: &Stored) -> Result<Log<'_>, CommandError> {
-    let mut log = Log::new(run.setup(), run.zero()).with_faults(run.known_faults());
+    let mut log = Log::new(run.setup(), run.zero());
     run.each_record(|record| log.take(record))?;
     Ok(log)
 }

@@ -16,7 +16,7 @@ use trace_file::jsonl::agent_name;
 use super::{OPEN, deeds};
 use crate::choosing::drawing::model::Bar;
 use crate::choosing::drawing::{Period, overlap};
-use crate::choosing::from_trace::{PRESSURES, zone_of};
+use crate::choosing::from_trace::PRESSURES;
 use crate::layout::series::Panel;
 use crate::painting::meanings::Tone;
 use crate::reading::account::{self, Account, Fault, FaultKind, NodeState, Target};
@@ -399,7 +399,7 @@ impl Assembly<'_> {
         match target {
             Target::Node(node) | Target::Kubelet(node) | Target::KubeProxy(node) => {
                 let whole = [node.clone(), format!("node/{node}")].map(|word| (word, Part::Node, node.clone()));
-                let zone = setup.nodes.iter().find(|spec| *spec.name == **node).and_then(zone_of);
+                let zone = setup.nodes.iter().find(|spec| *spec.name == **node).and_then(|spec| spec.zone());
                 let parts = [other("kubelet", node), other("kube-proxy", node)];
                 whole.into_iter().chain(parts).chain(zone.map(|zone| other("zone", zone))).collect()
             }

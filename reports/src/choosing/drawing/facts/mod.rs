@@ -348,7 +348,7 @@ impl<'a> Observer<'a> {
 }
 
 fn list_zones(setup: &Setup) -> BTreeMap<String, String> {
-    let zones = setup.nodes.iter().filter_map(|node| Some((node.name.to_string(), from_trace::zone_of(node)?.into())));
+    let zones = setup.nodes.iter().filter_map(|node| Some((node.name.to_string(), node.zone()?.into())));
     let zones: BTreeMap<String, String> = zones.collect();
     if zones.values().min() == zones.values().max() { BTreeMap::new() } else { zones }
 }

@@ -15,6 +15,7 @@ use kernel::Instant;
 use objects::{ConditionStatus, Key, Kind};
 use protocol::client::Agent;
 use protocol::setup::Setup;
+use protocol::trace::fault::FaultNote;
 use protocol::trace::note::{Change, PodStep};
 use protocol::trace::{Record, What};
 
@@ -23,7 +24,7 @@ use self::traffic::Streams;
 use super::Reported;
 use super::drawing::Window;
 use super::replicas::Replicas;
-use crate::reading::account::{Account, FailedCommand, Fault, KnownFaults, Nanos, NodeState, Restart, Subject};
+use crate::reading::account::{Account, FailedCommand, Fault, Nanos, NodeState, Restart, Subject};
 
 /// Gets the records of a run one by one.
 pub struct AccountBuilder<'a> {
@@ -35,7 +36,6 @@ pub struct AccountBuilder<'a> {
     replicas: Replicas,
     last_report: LastReport,
     streams: Streams,
-    known_faults: KnownFaults,
     /// The index of each fault that has not ended, by its label.
     open_faults: BTreeMap<Arc<str>, usize>,
     running_commands: BTreeMap<Agent, Arc<str>>,
@@ -55,16 +55,11 @@ impl<'a> AccountBuilder<'a> {
             replicas: Replicas::new(zero, end),
             last_report: LastReport::default(),
             streams: Streams::new(window),
-            known_faults: KnownFaults::default(),
             open_faults: BTreeMap::new(),
             running_commands: BTreeMap::new(),
             started: BTreeMap::new(),
             restarts: BTreeMap::new(),
         }
-    }
-
-    pub fn with_faults(self, known_faults: KnownFaults) -> Self {
-        AccountBuilder { known_faults, ..self }
     }
 
     pub fn take(&mut self, record: &Record) {
@@ -115,14 +110,14 @@ impl<'a> AccountBuilder<'a> {
         Account { end, workloads, traffic: self.streams.finish(), ..self.account }
     }
 
-    fn fault_began(&mut self, label: &Arc<str>) {
+    fn fault_began(&mut self, note: &FaultNote) {
         let began = self.account.end;
-        let fault = Fault { began, ended: None, ..self.known_faults.get(label, self.setup).into_owned() };
+        let fault = Fault { began, ..Fault::from(note) };
         let nodes: BTreeSet<&str> = fault.nodes_without_power().collect();
         nodes.iter().for_each(|node| self.set_power(node, false));
         self.replicas.lose_power(&nodes, began);
 
-        self.open_faults.insert(label.clone(), self.account.faults.len());
+        self.open_faults.insert(note.label.clone(), self.account.faults.len());
         self.account.faults.push(fault);
     }
 

@@ -16,12 +16,12 @@ use protocol::client::Agent;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
+use protocol::trace::fault::FaultNote;
 use protocol::trace::note::{Change, ContainerNote, ContainerStep, Passing, PodStep, RequestDetails, Scaling};
 use protocol::trace::{Origin, Record, Wait, What};
 use trace_file::jsonl;
 
 use crate::choosing::drawing::{ChartData, Trouble};
-use crate::reading::account::KnownFaults;
 use crate::reading::events::Events;
 use crate::reading::history::{History, Versions};
 
@@ -39,7 +39,6 @@ pub(super) enum Limit {
 /// The records of a run, in order.
 pub struct Log<'a> {
     pub(super) setup: &'a Setup,
-    pub(super) faults: KnownFaults,
     zero: Instant,
     entries: Vec<Entry>,
     objects: Vec<Object>,
@@ -106,7 +105,7 @@ pub(super) struct Entry {
 #[derive(Debug)]
 pub(super) enum Act {
     Command(Arc<str>),
-    FaultBegan(Arc<str>),
+    FaultBegan(Arc<FaultNote>),
     FaultEnded(Arc<str>),
     Request {
         from: Agent,
@@ -182,7 +181,6 @@ impl<'a> Log<'a> {
     pub fn new(setup: &'a Setup, zero: Instant) -> Log<'a> {
         Log {
             setup,
-            faults: KnownFaults::default(),
             zero,
             entries: Vec::new(),
             objects: Vec::new(),
@@ -208,11 +206,6 @@ impl<'a> Log<'a> {
             looks_back: false,
             versions: BTreeMap::new(),
         }
-    }
-
-    /// Takes the targets of faults from the run's account, and not from their labels.
-    pub fn with_faults(self, faults: KnownFaults) -> Self {
-        Log { faults, ..self }
     }
 
     /// Adds the next record.

@@ -32,6 +32,10 @@ pub struct Fields<'a> {
     pub text: Text<'a>,
     #[serde(borrow)]
     pub fault: Text<'a>,
+    pub targets: BTreeMap<String, Vec<serde_json::Value>>,
+    pub names: Vec<String>,
+    pub cut_off: Vec<serde_json::Value>,
+    pub expires_watches: bool,
     #[serde(borrow)]
     pub from: Text<'a>,
     #[serde(borrow)]

@@ -27,6 +27,16 @@ fn every_record_type_is_read_as_it_was_written() {
 }
 
 #[test]
+fn a_fault_keeps_the_kinds_and_targets_that_this_version_knows() {
+    let setup = Setup::new(1, 1, 1, profiles::laptop());
+    let line =
+        |rest: &str| format!(r#"{{"id":1,"t":0,"cause":0,"by":"script","what":"fault-began","fault":"a"{rest}}}"#);
+    let newer = line(r#","targets":{"flood":[{"etcd":1}],"down":[{"moon":1},{"etcd":0}]},"cut_off":["mars"]"#);
+    assert_eq!(again(&setup, &newer), line(r#","targets":{"down":[{"etcd":0}]}"#));
+    assert_eq!(again(&setup, &line("")), line(""));
+}
+
+#[test]
 fn a_setup_is_rebuilt_from_the_header() {
     let mut setup = Setup::new(42, 3, 3, profiles::production());
     setup.api_servers = 2;

@@ -16,7 +16,7 @@ use trace_file::jsonl::PresentPod;
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::{Record, What};
-use wavetank_reports::account::{Account, KnownFaults};
+use wavetank_reports::account::Account;
 use wavetank_reports::canvas::{self, Scene};
 use wavetank_reports::drawing::figure::{Description, Figure};
 use wavetank_reports::drawing::{ChartData, Observer};
@@ -101,10 +101,6 @@ pub trait Source {
     fn account(&self) -> Result<Account, String> {
         derived_account(self)
     }
-    /// What the labels of faults in the records stand for; by default, the labels themselves are read.
-    fn known_faults(&self) -> KnownFaults {
-        KnownFaults::default()
-    }
 
     /// The versions of its objects, if they were kept.
     fn object_history(&self) -> Result<Option<Arc<History>>, Unreadable> {
@@ -163,10 +159,6 @@ impl Source for Session {
 
     fn account(&self) -> Result<Account, String> {
         Ok(complete_account(self))
-    }
-
-    fn known_faults(&self) -> KnownFaults {
-        Session::known_faults(self)
     }
 
     fn object_history(&self) -> Result<Option<Arc<History>>, Unreadable> {
@@ -240,7 +232,7 @@ impl FigureRequest {
             }
         })?;
         let end = run.zero() + Duration::from_nanos(run.end().unwrap_or_default());
-        let (marks, _) = marks_and_faults(&records, run.setup(), KnownFaults::default(), run.zero()..end);
+        let (marks, _) = marks_and_faults(&records, run.setup(), run.zero()..end);
         Ok((moment(from.as_deref(), &marks)?, moment(to.as_deref(), &marks)?))
     }
 
@@ -285,8 +277,7 @@ impl FigureRequest {
 
 /// What the records of a run, or those about one object, tell the kinds of chart.
 pub(crate) fn read_known(run: &dyn Source, scope: Option<&Scope>) -> Result<Known, String> {
-    let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(length(run)?))
-        .with_faults(run.known_faults());
+    let mut facts = Facts::new(run.setup(), run.zero(), run.zero() + Duration::from_nanos(length(run)?));
     if scope.is_none() {
         facts.start_with(run.present());
     }
@@ -319,7 +310,7 @@ fn subject(kind: Kind) -> &'static str {
 }
 
 pub(crate) fn log(run: &dyn Source) -> Result<Log<'_>, Unreadable> {
-    let mut log = Log::new(run.setup(), run.zero()).with_faults(run.known_faults());
+    let mut log = Log::new(run.setup(), run.zero());
     run.each(&mut |record| log.take(record)).map_err(Unreadable)?;
     Ok(log)
 }

@@ -6,7 +6,7 @@ use trace_file::jsonl::PresentPod;
 use wavetank_engine::Setup;
 use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::trace::Record;
-use wavetank_reports::account::{Account, KnownFaults};
+use wavetank_reports::account::Account;
 use wavetank_reports::drawing::{ChartData, Observer};
 use wavetank_reports::history::History;
 use wavetank_reports::pictures::Known;
@@ -27,7 +27,6 @@ pub(super) struct LoadedRun<'a> {
     pub record_count: usize,
     account: Account,
     panels: Vec<Panel>,
-    faults: KnownFaults,
 }
 
 impl<'a> LoadedRun<'a> {
@@ -56,7 +55,6 @@ impl<'a> LoadedRun<'a> {
             record_count,
             account,
             panels,
-            faults: source.known_faults(),
         };
         run.known = Some(read_known(&run, None).map_err(ChartError::Run)?);
         Ok(run)
@@ -99,10 +97,6 @@ impl Source for LoadedRun<'_> {
 
     fn account(&self) -> Result<Account, String> {
         Ok(self.account.clone())
-    }
-
-    fn known_faults(&self) -> KnownFaults {
-        self.faults.clone()
     }
 
     fn object_history(&self) -> Result<Option<Arc<History>>, Unreadable> {

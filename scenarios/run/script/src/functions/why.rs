@@ -58,7 +58,7 @@ fn why(call: &Call<'_>) -> Fallible<Dynamic> {
         return Err(problem.hint("leave `trace: \"fingerprint\"` out of the map given to `cluster`").into());
     }
     let chart_data = read_chart_data(&*session).map_err(|error| Problem::new(error.to_string()))?;
-    let mut log = Log::new(session.world().setup(), session.zero()).with_faults(session.known_faults());
+    let mut log = Log::new(session.world().setup(), session.zero());
     let read = each_record_of_stored(session, |record| log.take(record));
     read.map_err(|error| Problem::new(format!("the trace cannot be read: {error}")))?;
     let log = log.with_run(&chart_data);

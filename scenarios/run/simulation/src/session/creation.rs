@@ -251,7 +251,6 @@ impl Session {
             saved: SavedFiles::default(),
             exec_rules: Vec::new(),
             scopes: faults::Scopes::default(),
-            known_faults: Default::default(),
             endings: super::endings::Endings::default(),
             effects: Default::default(),
             following: follower::Following::default(),

@@ -11,12 +11,11 @@ use wavetank_engine::faults::{DropWhen, Fault, FaultId};
 use wavetank_engine::kernel::{Duration, Endpoint, Trouble};
 use wavetank_engine::process::Process;
 use wavetank_engine::setup::NodeSpec;
-use wavetank_reports::account::{self, FaultKind};
+use wavetank_engine::trace::fault::{FaultKind, FaultNote, Target};
 
 use super::Session;
 use super::effects::{self, Request};
 use super::endings::Part;
-use super::observer::faults::{FaultRegister, description, target_at, targets_by_kind};
 use super::places::{ETCD, NODE, expect_machine_or_process, expect_process};
 use crate::duration::text as time;
 use crate::spec::etcd::DiskSpeed;
@@ -54,9 +53,9 @@ impl Session {
 
     /// The transcript's text for a fault that has just ended.
     pub fn end_text(&self, fault: &str) -> String {
-        let known = self.known_faults.get(fault, self.world.setup());
-        let is_down = matches!(known.kind(), Some(FaultKind::Down | FaultKind::NoPower));
-        let Some(subject) = known.names.first().filter(|_| is_down) else { return format!("ended: {fault}") };
+        let note = self.world.fault_log().iter().rfind(|struck| *struck.name == *fault).map(|struck| &struck.note);
+        let down = note.filter(|note| matches!(note.kind(), Some(FaultKind::Down | FaultKind::NoPower)));
+        let Some(subject) = down.and_then(|note| note.names.first()) else { return format!("ended: {fault}") };
         let has_power = |node: &u32| !self.world.powerless().any(|other| other == *node);
         if let Some(Ok(nodes)) = self.machines(subject)
             && nodes.iter().all(has_power)
@@ -74,22 +73,17 @@ impl Session {
 
     /// Begins a fault. Its name is for readers; reports go by its parts.
     pub fn begin_fault(&mut self, name: &str, parts: Vec<Fault>) -> FaultId {
-        let mut fault = self.known_faults.get(name, self.world.setup()).into_owned();
-        fault.targets = targets_by_kind(&parts, self.world.setup());
-        self.begin_described(fault, parts)
+        self.begin_fault_of(&[], name, parts)
     }
 
     /// The same for a fault whose targets the script has called by these names.
     pub(super) fn begin_fault_of(&mut self, names: &[&str], label: &str, parts: Vec<Fault>) -> FaultId {
-        self.begin_described(description(label, names, &parts, self.world.setup()), parts)
+        self.begin_described(FaultNote::new(label, names), parts)
     }
 
     /// All faults pass through here.
-    fn begin_described(&mut self, fault: account::Fault, parts: Vec<Fault>) -> FaultId {
-        let label = fault.label.clone();
-        FaultRegister { known: &mut self.known_faults, states: self.states.as_deref_mut() }.add(fault);
-
-        let id = self.world.begin_fault(&label, parts);
+    fn begin_described(&mut self, note: FaultNote, parts: Vec<Fault>) -> FaultId {
+        let id = self.world.begin_fault(note, parts);
         self.world.cut_traffic_results();
         self.observe();
         self.endings.started(Part::Fault(id));
@@ -349,8 +343,8 @@ impl Session {
         let senders: BTreeSet<Endpoint> = pairs.iter().map(|(sender, _)| *sender).collect();
         let parts: Vec<Fault> = pairs.into_iter().flat_map(directions).flatten().collect();
 
-        let mut fault = description(&name, &names, &parts, self.world.setup());
-        fault.cut_off.extend(senders.into_iter().filter_map(|sender| target_at(sender, self.world.setup())));
+        let mut fault = FaultNote::new(&name, &names);
+        fault.cut_off.extend(senders.into_iter().filter_map(|sender| Target::at(sender, self.world.setup())));
         self.begin_described(fault, parts);
         Ok(if both { format!("network partition: {name}") } else { name })
     }

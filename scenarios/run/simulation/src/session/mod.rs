@@ -90,7 +90,6 @@ use wavetank_engine::objects::{Kind, json};
 use wavetank_engine::protocol::request::Delivery;
 use wavetank_engine::trace::{Note, TraceLevel, What};
 use wavetank_engine::world::Mail;
-use wavetank_reports::account::KnownFaults;
 use wavetank_reports::player::history::History;
 
 pub use self::callers::CallId;
@@ -197,7 +196,6 @@ pub struct Session {
     /// Results that the script has defined for commands in containers.
     exec_rules: Vec<ExecRule>,
     scopes: faults::Scopes,
-    known_faults: KnownFaults,
     endings: endings::Endings,
     effects: effects::Record,
     observer: observer::Observer,

@@ -3,7 +3,7 @@
 
 use diagnostics::Diagnostic;
 use wavetank_engine::kernel::Endpoint;
-use wavetank_engine::objects::labels::{ZONE as ZONE_LABEL, ZONE_BETA};
+use wavetank_engine::objects::labels::ZONE as ZONE_LABEL;
 use wavetank_engine::process::Process;
 use wavetank_engine::setup::{NodeSpec, Setup};
 
@@ -108,7 +108,8 @@ impl Session {
 
     /// The zones of the cluster, sorted, without duplicates.
     pub fn zones(&self) -> Vec<String> {
-        let mut zones: Vec<String> = self.world().setup().nodes.iter().filter_map(zone_of).map(str::to_owned).collect();
+        let mut zones: Vec<String> =
+            self.world().setup().nodes.iter().filter_map(NodeSpec::zone).map(str::to_owned).collect();
         zones.sort_unstable();
         zones.dedup();
         zones
@@ -203,12 +204,7 @@ pub(super) fn is_plain_node(session: &Session, name: &str) -> bool {
 
 /// The nodes of a zone, by their labels at set-up.
 fn nodes_of_zone<'a>(setup: &'a Setup, zone: &'a str) -> impl Iterator<Item = u32> + 'a {
-    (0..).zip(&setup.nodes).filter(move |(_, node)| zone_of(node) == Some(zone)).map(|(number, _)| number)
-}
-
-fn zone_of(node: &NodeSpec) -> Option<&str> {
-    let label = |name: &str| node.labels.iter().find(|(key, _)| &**key == name).map(|(_, zone)| &**zone);
-    label(ZONE_LABEL).or_else(|| label(ZONE_BETA))
+    (0..).zip(&setup.nodes).filter(move |(_, node)| node.zone() == Some(zone)).map(|(number, _)| number)
 }
 
 fn is_number(text: &str) -> bool {

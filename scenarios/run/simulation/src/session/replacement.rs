@@ -171,7 +171,6 @@ fn swap_clusters(one: &mut Session, other: &mut Session) {
     swap(&mut one.sampler, &mut other.sampler);
     swap(&mut one.recording, &mut other.recording);
     swap(&mut one.scopes, &mut other.scopes);
-    swap(&mut one.known_faults, &mut other.known_faults);
     swap(&mut one.endings, &mut other.endings);
     swap(&mut one.observer, &mut other.observer);
     swap(&mut one.following, &mut other.following);

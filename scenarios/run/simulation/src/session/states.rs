@@ -78,13 +78,6 @@ impl States {
         (self.narrator, *self.history.journal()) = (Some(narrator), Some(journal));
     }
 
-    /// Tells the moving picture what the label of a fault stands for.
-    pub(super) fn describe_fault(&mut self, fault: wavetank_reports::account::Fault) {
-        if let Some(narrator) = &mut self.narrator {
-            narrator.known_faults().insert(fault);
-        }
-    }
-
     /// Reads what was written since the last call.
     pub fn look(&mut self, world: &World) {
         let revision = world.revision();

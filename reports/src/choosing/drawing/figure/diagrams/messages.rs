@@ -307,7 +307,7 @@ impl<'a> Reader<'a> {
         let expiry = self.context.facts.account.faults.iter().rfind(|it| {
             it.expires_watches
                 && it.began <= at
-                && matches!(cause, Some(What::FaultBegan { fault }) if **fault == it.label)
+                && matches!(cause, Some(What::FaultBegan { fault }) if *fault.label == it.label)
         });
         let has_expired = verb == Verb::Watch && expiry.is_some();
         if has_expired {

@@ -6,7 +6,7 @@
 mod details;
 mod drains;
 mod events;
-pub(super) mod faults;
+mod faults;
 mod nodes;
 pub mod obstacles;
 mod pods;

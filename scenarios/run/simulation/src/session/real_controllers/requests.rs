@@ -117,7 +117,7 @@ impl Supervisor<'_> {
         };
         // The part does nothing. It makes the fault one that `end`, `during` and `heal` can end.
         let part = Fault::WatchDelay { client: Endpoint::Custom(controller.number), by: Duration::ZERO };
-        let fault = self.session.begin_fault(&label, vec![part]);
+        let fault = self.session.begin_fault_of(&[&name], &label, vec![part]);
         let events = controller.hold.take().map_or_else(Vec::new, |earlier| earlier.events);
         controller.hold = Some(Hold { fault, revision, events });
         label

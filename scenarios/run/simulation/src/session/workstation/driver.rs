@@ -21,7 +21,6 @@ use super::typed::{Transcript, TypedCommands, terminal_of};
 use super::{ClusterChange, TerminalId, plugins};
 use crate::session::callers::HttpClient;
 use crate::session::local::listener_at;
-use crate::session::observer::faults::FaultRegister;
 use crate::session::process::{Pending, Wake};
 use crate::session::saved::SavedFiles;
 use crate::session::{ProcessId, Session, replacement};
@@ -48,8 +47,7 @@ impl Session {
     /// `None` until the machine is opened.
     pub(in crate::session) fn hosts(&mut self) -> Option<Hosts<'_>> {
         let station = self.workstation.as_mut()?;
-        let faults = FaultRegister { known: &mut self.known_faults, states: self.states.as_deref_mut() };
-        Some(Hosts { station, world: &mut self.world, etcd_files: &mut self.machine, faults })
+        Some(Hosts { station, world: &mut self.world, etcd_files: &mut self.machine })
     }
 
     /// For work that comes from a terminal or a program of the machine.
@@ -65,8 +63,7 @@ impl Session {
 
     fn network(&mut self) -> Network<'_> {
         let station = self.workstation.as_mut().expect(IS_OPEN);
-        let faults = FaultRegister { known: &mut self.known_faults, states: self.states.as_deref_mut() };
-        let hosts = Hosts { station, world: &mut self.world, etcd_files: &mut self.machine, faults };
+        let hosts = Hosts { station, world: &mut self.world, etcd_files: &mut self.machine };
         Network { hosts, processes: &self.processes, next_request: &mut self.next_request }
     }
 

@@ -15,7 +15,6 @@ use super::machine::{absolute, clock};
 use super::{CommandFacts, NO_COMMAND};
 use super::{TERMINAL, Workstation};
 use crate::session::Machine;
-use crate::session::observer::faults::FaultRegister;
 use container::{Notice, NoticeKind};
 
 pub(in crate::session) struct Hosts<'a> {
@@ -23,7 +22,6 @@ pub(in crate::session) struct Hosts<'a> {
     pub(super) world: &'a mut World,
     /// The content of etcd's snapshots and data directories, which the files of nodes only name.
     pub(super) etcd_files: &'a mut Machine,
-    pub(super) faults: FaultRegister<'a>,
 }
 
 impl Hosts<'_> {

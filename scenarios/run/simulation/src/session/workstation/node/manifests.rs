@@ -11,13 +11,12 @@ use serde_json::Value;
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::container::files::{Content, Node};
 use wavetank_engine::distribution::STATIC_PODS;
-use wavetank_engine::faults::Fault;
 use wavetank_engine::kubelet::read_static_pod;
 use wavetank_engine::process::Process;
+use wavetank_engine::trace::fault::{FaultKind, FaultNote, Target};
 
 use super::installed::MANIFESTS;
 use crate::session::faults::DOWN;
-use crate::session::observer::faults::description;
 use crate::session::workstation::hosts::Hosts;
 use crate::settings::flags::Flags;
 
@@ -181,10 +180,9 @@ impl Hosts<'_> {
         // Charts find an outage by its fault.
         let has = self.described_components(node);
         for (name, process) in had.iter().filter(|(name, _)| !has.contains_key(*name)) {
-            let label = format!("{name}{DOWN}");
-            let parts = [Fault::Down { process: *process, gently: true }];
-            self.faults.add(description(&label, &[name], &parts, self.world.setup()));
-            self.world.fault_began(&label);
+            let mut fault = FaultNote::new(&format!("{name}{DOWN}"), &[name]);
+            fault.targets.insert(FaultKind::Down, Vec::from_iter(Target::of(*process, self.world.setup())));
+            self.world.fault_began(fault.into());
         }
         for name in has.keys().filter(|name| !had.contains_key(*name)) {
             self.world.fault_ended(&format!("{name}{DOWN}"));

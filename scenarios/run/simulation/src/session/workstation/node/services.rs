@@ -11,12 +11,11 @@ use wavetank_engine::container::files::Files;
 use wavetank_engine::faults::Fault;
 use wavetank_engine::kernel::{Duration, Endpoint, Instant};
 use wavetank_engine::process::Process;
-use wavetank_reports::account::{FaultKind, Target};
+use wavetank_engine::trace::fault::{FaultKind, FaultNote, Target};
 
 use super::NodeMachine;
 use super::kubelet::{self, Failure, Started, Starting};
 use crate::session::faults::DOWN;
-use crate::session::observer::faults::{description, target_at};
 use crate::session::workstation::hosts::Hosts;
 
 /// Where units are; the first one wins.
@@ -202,8 +201,7 @@ impl Hosts<'_> {
             let name = process.name(self.world.setup()).to_string();
             let label = format!("{name}{DOWN}");
             let parts = vec![Fault::Down { process, gently: true }];
-            self.faults.add(description(&label, &[&name], &parts, self.world.setup()));
-            self.world.begin_fault(&label, parts);
+            self.world.begin_fault(FaultNote::new(&label, &[&name]), parts);
         }
         self.world.end_faults(cut.as_slice());
     }
@@ -281,10 +279,9 @@ impl Hosts<'_> {
             let name = process.name(&setup);
             let label = format!("{name} has a wrong kubeconfig");
 
-            let mut fault = description(&label, &[&name], &cuts, &setup);
-            fault.cut_off.extend(target_at(kubelet, &setup));
-            self.faults.add(fault);
-            self.world.begin_fault(&label, cuts)
+            let mut fault = FaultNote::new(&label, &[&name]);
+            fault.cut_off.extend(Target::at(kubelet, &setup));
+            self.world.begin_fault(fault, cuts)
         });
         if let Some(machine) = self.node_machine_mut(node) {
             (machine.services.retry, machine.services.status, machine.services.cut) = (None, "", cut);
@@ -336,10 +333,9 @@ impl Hosts<'_> {
     fn begin_runtime_fault(&mut self, node: u32) {
         let label = self.runtime_fault(node);
         let name = self.node_name(node).to_string();
-        let mut fault = description(&label, &[&name], &[], self.world.setup());
+        let mut fault = FaultNote::new(&label, &[&name]);
         fault.targets.insert(FaultKind::Down, vec![Target::Node(name)]);
-        self.faults.add(fault);
-        self.world.fault_began(&label);
+        self.world.fault_began(fault.into());
     }
 
     fn runtime_fault(&self, node: u32) -> String {
