@@ -2,6 +2,7 @@
 //! and flags.
 
 use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 
 /// What a command line asks for, wherever its flags stand and however they are spelt.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,6 +24,15 @@ pub struct Command {
     pub effect: Effect,
     /// Whether it runs until it is stopped, as `kubectl get --watch` does.
     pub is_endless: bool,
+    /// Whether it has a flag that the program does not know. The value of that flag may be among the operands.
+    pub has_unknown_flag: bool,
+    /// Whether it stands for one request of a real client. `program` then names the client, and `verb` the method.
+    pub is_call: bool,
+}
+
+/// Adds nothing to the fingerprint of a trace, which has the line. A better description then changes no fingerprint.
+impl Hash for Command {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
 /// What a command is meant to do to the cluster. It may still fail.

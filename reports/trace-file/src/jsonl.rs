@@ -232,7 +232,7 @@ fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
             json.text("outcome", &call.outcome);
             json.value("took", call.took.as_nanos());
         }
-        What::Command { line } => json.text("line", line),
+        What::Command { line, .. } => json.text("line", line),
         What::Exited { code } => json.value("code", code),
         What::Mark { text } | What::Remark { text } | What::Input { text } => json.text("text", text),
         What::FaultBegan { fault } => fault::write(fault, json),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::fault::FaultNote;
 use super::wait::{Awaited, Wait};
 use crate::agent::Agent;
+use crate::command::Command;
 use crate::process::Ending;
 use crate::request::{Subresource, Throttling, Verb};
 use crate::scheduler::explain::Explanation;
@@ -54,6 +55,8 @@ pub enum What {
     /// A command was entered.
     Command {
         line: Arc<str>,
+        /// Not in trace files: whoever opens one describes the line again.
+        command: Arc<Command>,
     },
     Exited {
         code: i32,

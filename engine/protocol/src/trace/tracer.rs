@@ -217,7 +217,7 @@ mod tests {
         note(What::Mark { text: "now".into() });
         note(What::Reconcile);
         note(What::FaultBegan { fault: std::sync::Arc::new("cut".into()) });
-        note(What::Command { line: "kubectl get pods".into() });
+        note(What::Command { line: "kubectl get pods".into(), command: Default::default() });
         assert_eq!((trace.records().len(), trace.landmarks().len()), (0, 3));
         assert_eq!(trace.landmarks()[1].id, RecordId(3));
     }

@@ -168,7 +168,9 @@ mod tests {
         let mut journal = Journal::new(&Setup::new(1, 1, 1, profiles::laptop()), 200);
         for record in 1..=steps {
             let act = match record % commands_every {
-                0 => Act::Command { by: Agent::Kubectl(1), line: "kubectl get pods".into() },
+                0 => {
+                    Act::Command { by: Agent::Kubectl(1), line: "kubectl get pods".into(), command: Default::default() }
+                }
                 _ => Act::Leads(Process::Scheduler(0)),
             };
             let role = if record == 777 { Role::Down } else { Role::Running };

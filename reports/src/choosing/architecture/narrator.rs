@@ -9,6 +9,7 @@ use etcd::EtcdNote;
 use kernel::Instant;
 use objects::{Key, Kind};
 use protocol::client::Agent;
+use protocol::command::Command;
 use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
 use protocol::trace::note::{Change, PodStep, TrafficStep};
@@ -142,11 +143,13 @@ impl Reading<'_> {
         let record = self.record;
         let by = record.note.by;
         match &record.note.what {
-            What::Command { line } if is_routine_call(line) => 0,
-            What::Command { line } => self.show(Act::Command { by, line: line.clone() }, None),
+            What::Command { command, .. } if is_routine_call(command) => 0,
+            What::Command { line, command } => {
+                self.show(Act::Command { by, line: line.clone(), command: command.clone() }, None)
+            }
             What::Exited { code } => {
-                if let Some(Act::Command { line, .. }) = self.before().map(|before| before.step.act.clone()) {
-                    self.show(Act::Fails { by, line, code: *code }, None);
+                if let Some(Act::Command { line, command, .. }) = self.before().map(|before| before.step.act.clone()) {
+                    self.show(Act::Fails { by, line, command, code: *code }, None);
                 }
                 0
             }
@@ -383,7 +386,6 @@ fn asks_for(step: &Step, (kind, key): &(Kind, Key), effect: &Effect) -> bool {
 }
 
 /// Whether a real client of `wavetank serve` writes a Lease or an Event: `operator: update leases lock`.
-fn is_routine_call(line: &str) -> bool {
-    let mut words = line.split(' ');
-    words.next().is_some_and(|program| program.ends_with(':')) && matches!(words.nth(1), Some("leases" | "events"))
+fn is_routine_call(command: &Command) -> bool {
+    command.is_call && matches!(command.operands.first().map(String::as_str), Some("leases" | "events"))
 }

@@ -7,6 +7,7 @@ use protocol::client::Agent;
 use super::journal::{Journal, PAUSE};
 use super::step::{Act, Effect, Place, Step};
 use super::words::quoted;
+use crate::choosing::command_names::name_action;
 use crate::choosing::pictures::Detail;
 use crate::choosing::story::Scope;
 use crate::duration::short;
@@ -18,9 +19,6 @@ const MAX_STEPS: usize = 36;
 const MAX_TOTAL: usize = 300;
 /// Limit on the faults that are shown before a story, as they are active when it begins.
 const EARLIER_FAULTS: usize = 2;
-
-/// The commands of etcdctl that change something.
-const ETCD_CHANGES: [&str; 7] = ["put", "del", "txn", "compact", "compaction", "defrag", "move-leader"];
 
 /// The part of a run to tell.
 #[derive(Clone, Copy, Debug, Default)]
@@ -185,7 +183,7 @@ fn is_of_client(step: &Step) -> bool {
 fn is_change(step: &Step) -> bool {
     match &step.act {
         Act::Request { verb, .. } => is_of_client(step) && verb.mutating(),
-        Act::Command { by: Agent::Etcdctl(_), line } => line.split(' ').any(|word| ETCD_CHANGES.contains(&word)),
+        Act::Command { by: Agent::Etcdctl(_), command, .. } => command.effect.writes(),
         _ => false,
     }
 }
@@ -219,12 +217,7 @@ fn beginning(steps: &[Step], shown: &[usize], first: usize) -> usize {
 
 fn title(first: &Step, ready: Option<&Step>) -> String {
     let start = match &first.act {
-        Act::Command { line, .. } => {
-            let has_subcommand = matches!(line.split_whitespace().nth(1), Some("set" | "rollout"));
-            let words = line.split_whitespace().take_while(|word| !word.starts_with('-'));
-            let words = words.take(2 + usize::from(has_subcommand));
-            quoted(&words.collect::<Vec<_>>().join(" "))
-        }
+        Act::Command { command, .. } => quoted(format!("{} {}", command.program, name_action(command)).trim_end()),
         Act::Fault { name, is_over: false } => format!("“{}”", quoted(name)),
         _ => return format!("The cluster from {} on", short(first.at)),
     };

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use etcd::EtcdNote;
 use objects::{Key, Kind, Name, Text};
 use protocol::client::Agent;
+use protocol::command::Command;
 use protocol::process::{Ending, Process};
 use protocol::request::{Subresource, Verb};
 use protocol::trace::note::{Passing, PodStep, Scaling, WebhookCall};
@@ -31,11 +32,13 @@ pub(super) enum Act {
     Command {
         by: Agent,
         line: Arc<str>,
+        command: Arc<Command>,
     },
     /// A command ends with an exit code other than 0.
     Fails {
         by: Agent,
         line: Arc<str>,
+        command: Arc<Command>,
         code: i32,
     },
     /// `effect` is added when the write is stored.

@@ -10,7 +10,7 @@ use protocol::trace::note::{PodStep, TrafficStep, WebhookCall};
 
 use super::cluster::{Roster, Trouble, Update};
 use super::step::{Act, Effect, Step};
-use crate::choosing::story::hide_secret_values;
+use crate::choosing::command_names::hide_secret_values;
 use crate::duration::short;
 use crate::painting::font::one_line;
 use crate::painting::meanings::PodState;
@@ -26,9 +26,11 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
     let object = step.object.as_ref().map_or_else(|| "the cluster".to_owned(), |of| object(of, creates));
     let name = |agent: Agent| name(agent, roster);
     let text = match &step.act {
-        Act::Command { by, line } => return command(*by, &hide_secret_values(line)),
-        Act::Fails { line, code, .. } => {
-            return format!("The command ends with exit code {code}: {}", quoted(&hide_secret_values(line)));
+        Act::Command { by, line, command } => {
+            return announce(*by, command.is_call, &hide_secret_values(line, command));
+        }
+        Act::Fails { line, command, code, .. } => {
+            return format!("The command ends with exit code {code}: {}", quoted(&hide_secret_values(line, command)));
         }
         Act::Request { from, verb, subresource, effect } => {
             format!("{} {}", name(*from), request(*from, *verb, *subresource, effect.as_ref(), &object))
@@ -115,8 +117,7 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
     }
 }
 
-fn command(by: Agent, line: &str) -> String {
-    let is_call = line.split(' ').next().is_some_and(|program| program.ends_with(':'));
+fn announce(by: Agent, is_call: bool, line: &str) -> String {
     match (by, is_call) {
         (Agent::Etcdctl(_), _) => format!("A command goes to etcd directly, past the API server: {}", quoted(line)),
         (_, true) => format!("A call arrives from {}", quoted(line)),

@@ -146,7 +146,7 @@ impl<'a, W: Write> Perfetto<'a, W> {
         let object = &record.note.object;
         let text = |value: &str| Argument::Text(value.to_owned());
         match &record.note.what {
-            What::Command { line } => {
+            What::Command { line, .. } => {
                 let args = BTreeMap::from([("command", text(line))]);
                 self.begin(Of::Command(by), by, "", line.lines().next().unwrap_or_default(), args, record, at).map(Some)
             }

@@ -25,7 +25,7 @@ impl Clients {
     pub fn take(&mut self, record: &Record) {
         let by = record.note.by;
         match &record.note.what {
-            What::Command { line } => {
+            What::Command { line, .. } => {
                 if let Some((start, line)) = self.running.insert(by, (record.at, line.clone())) {
                     self.drawing.span(start, record.at, SpanKind::Command, &line);
                 }

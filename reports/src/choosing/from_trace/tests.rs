@@ -121,7 +121,7 @@ fn the_lanes_follow_a_change_on_its_way() {
 #[test]
 fn commands_are_spans_and_marks_are_marks() {
     let mut run = Run::default();
-    let command = |line: &str| What::Command { line: line.into() };
+    let command = |line: &str| What::Command { line: line.into(), command: Default::default() };
     run.by(0, Agent::Kubectl(1), command("kubectl apply -f web.yaml"));
     run.by(20, Agent::Kubectl(2), command("kubectl get pods -w"));
     run.by(90, Agent::Kubectl(1), What::Exited { code: 1 });

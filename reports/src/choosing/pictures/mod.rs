@@ -13,19 +13,20 @@ mod weights;
 
 use kernel::Instant;
 use protocol::setup::Setup;
-use protocol::trace::Record;
+use protocol::trace::{Record, What};
 use trace_file::jsonl::PresentPod;
 
 use crate::choosing::cascade;
+use crate::choosing::command_names::shorten_command;
 use crate::choosing::from_trace::losses::{LossPeriod, Losses};
 use crate::choosing::from_trace::nodes::{NodeUse, Nodes};
 use crate::choosing::from_trace::queues::{Queue, Queues};
 use crate::choosing::from_trace::replicas::{Replicas, Workload, hue_of_scaled};
 use crate::choosing::from_trace::{Builder, Reported, count_losses};
-use crate::choosing::story::{self, Story, shorten_command};
+use crate::choosing::story::{self, Story};
 use crate::duration::short;
 use crate::layout::series::Panel;
-use crate::layout::timeline::{Lane, LaneGroup, SpanKind, Tick, TickKind, Timeline};
+use crate::layout::timeline::{Lane, LaneGroup, Tick, TickKind, Timeline};
 use crate::painting::canvas::Scene;
 use crate::painting::size::Size;
 use crate::painting::theme::Theme;
@@ -173,7 +174,14 @@ impl<'a> Facts<'a> {
         if !self.reported.is_new(record) {
             return;
         }
-        self.timeline.take(record);
+        if let What::Command { line, command } = &record.note.what {
+            let mut shortened = record.clone();
+            shortened.note.what =
+                What::Command { line: shorten_command(line, command).into(), command: command.clone() };
+            self.timeline.take(&shortened);
+        } else {
+            self.timeline.take(record);
+        }
         self.replicas.take(record);
         self.nodes.take(record);
         self.queues.take(record);
@@ -210,9 +218,6 @@ impl Known {
         let mut lanes = self.timeline.lanes.clone();
         count_losses(&mut lanes, &self.account, period);
         for lane in &mut lanes {
-            for span in lane.spans.iter_mut().filter(|span| span.kind == SpanKind::Command) {
-                span.label = shorten_command(&span.label);
-            }
             if detail != Detail::High && lane.group != LaneGroup::Client {
                 lane.ticks.retain(|tick| !is_retry(tick));
             }

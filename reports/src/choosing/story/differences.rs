@@ -192,7 +192,7 @@ impl<'a> Side<'a> {
         let sentence = words::sentence(log, span, &object);
         let took = short((span.end - span.start).max(0) as u64);
         match &span.action {
-            Action::Command(_) => format!("of `{sentence}` ({took})"),
+            Action::Command(..) => format!("of `{sentence}` ({took})"),
             Action::Fault(_) | Action::FaultEnds(_) => format!("of the fault {sentence}"),
             _ => {
                 let the = if matches!(span.by, Agent::Kubelet(_) | Agent::KubeProxy(_)) { "" } else { "the " };

@@ -58,9 +58,12 @@ pub use states::State;
 pub use text::text;
 pub use waterfall::scene;
 
+use std::sync::Arc;
+
 use etcd::EtcdNote;
 use objects::Kind;
 use protocol::client::Agent;
+use protocol::command::Command;
 use serde::Serialize;
 
 use self::action::Action;
@@ -68,6 +71,7 @@ use self::arrivals::{Arrival, Arrivals, Asked};
 use self::components::Component;
 use self::incidents::Incident;
 use self::steps::{Span, WAIT};
+use crate::choosing::command_names::hide_secret_values;
 use crate::choosing::drawing::{Trouble, TroubleState};
 use crate::layout::timeline::SpanKind;
 use crate::reading::history::wanted::{WantedState, has_rollouts};
@@ -147,6 +151,9 @@ pub struct Step {
     /// When the single objects of a step for several ones were worked on; empty for others.
     #[serde(skip)]
     pub parts: Vec<Part>,
+    /// Set if the text is a command line.
+    #[serde(skip)]
+    pub command: Option<Arc<Command>>,
 }
 
 /// Work on one of several objects.
@@ -175,6 +182,7 @@ impl Step {
             arrow: Arrow::Own,
             kind: SpanKind::Waiting,
             parts: Vec::new(),
+            command: None,
         }
     }
 }
@@ -327,11 +335,9 @@ impl Story {
         let belongs = |next: char| next.is_ascii_alphanumeric() || matches!(next, '-' | '.');
         let mut story = self.clone();
         for step in &mut story.steps {
-            // Only command lines can contain a Secret; a client's other steps are sentences. A real program's command
-            // line is recognised by its flags.
-            let is_line = step.text.starts_with(&step.component) || step.text.contains(" -");
-            if step.kind == SpanKind::Command && is_line {
-                step.text = hide_secret_values(&step.text);
+            // Only command lines can contain a Secret; a client's other steps are sentences.
+            if let Some(command) = &step.command {
+                step.text = hide_secret_values(&step.text, command);
             }
             let whole = step.text.split_once(&self.object).filter(|(_, after)| !after.starts_with(belongs));
             if let Some((before, after)) = whole {
@@ -340,30 +346,6 @@ impl Story {
         }
         story
     }
-}
-
-/// `kubectl create secret`. Flags, further operands and the input may have the value of a Secret.
-pub(crate) fn shorten_command(line: &str) -> String {
-    Vec::from_iter(line.split_whitespace().take(3).take_while(|word| !word.starts_with('-'))).join(" ")
-}
-
-/// A reader of a chain of steps needs flags such as `--replicas=5`, so only a command that may fill a Secret is cut.
-///
-/// The requests of a command cannot decide that, because a mistyped command sends none.
-pub(crate) fn hide_secret_values(line: &str) -> String {
-    let words = Vec::from_iter(line.split_whitespace());
-    let program = words.first().copied().unwrap_or("");
-    // A call such as `operator: update pods/web` has no values. Any other real program may take some, as helm does.
-    let names_its_objects = matches!(program, "kubectl" | "etcdctl") || program.ends_with(':');
-    let patches_a_file = words.contains(&"patch") && words.iter().any(|word| is_flag_for_files(word));
-    if !names_its_objects || patches_a_file || line.to_lowercase().contains("secret") {
-        return shorten_command(line);
-    }
-    line.to_owned()
-}
-
-fn is_flag_for_files(word: &str) -> bool {
-    ["-f", "-k", "-Rf", "--filename", "--kustomize"].iter().any(|flag| word.starts_with(flag))
 }
 
 /// The steps in one sentence: the alternative text of a picture.
@@ -539,6 +521,7 @@ fn single(log: &Log<'_>, link: log::Place, before: i64) -> Step {
         arrow: Arrow::Own,
         kind: kind(log.actor(entry), false),
         parts: Vec::new(),
+        command: if let log::Act::Command(_, command) = &entry.act { Some(command.clone()) } else { None },
     }
 }
 
@@ -563,6 +546,7 @@ fn step(log: &Log<'_>, span: &Span, namespace: &str) -> Step {
         arrow: arrow(&span.action),
         kind: span_kind(span),
         parts: Vec::new(),
+        command: span.action.command(),
     }
 }
 
@@ -606,7 +590,7 @@ fn component(log: &Log<'_>, span: &Span) -> String {
 fn arrow(action: &Action) -> Arrow {
     match action {
         Action::Stores(_) => Arrow::Write,
-        Action::Sends { .. } | Action::Command(_) | Action::Chooses { .. } | Action::Scales { .. } => Arrow::Request,
+        Action::Sends { .. } | Action::Command(..) | Action::Chooses { .. } | Action::Scales { .. } => Arrow::Request,
         _ => Arrow::Own,
     }
 }

@@ -150,7 +150,8 @@ impl Reader {
         let words = &self.words;
         Ok(match &*fields.what {
             "started" => What::Started,
-            "command" => What::Command { line: text(&fields.line) },
+            // kubectl's parser is in a later package, so the caller describes the line.
+            "command" => What::Command { line: text(&fields.line), command: Default::default() },
             "exited" => What::Exited { code: fields.number(fields.code, "code")? },
             "mark" => What::Mark { text: text(&fields.text) },
             "remark" => What::Remark { text: text(&fields.text) },

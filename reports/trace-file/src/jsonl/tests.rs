@@ -88,7 +88,10 @@ fn lines_are_as_documented() {
     let note = Note::about(Agent::ApiServer(0), Kind::Node, Key::new("", "n"), reply);
     assert_eq!(written(note), format!("{start}{}", golden.concat()));
 
-    let note = Note::new(Agent::Kubectl(3), What::Command { line: "echo \"a\\b\"\n\t\u{1}é".into() });
+    let note = Note::new(
+        Agent::Kubectl(3),
+        What::Command { line: "echo \"a\\b\"\n\t\u{1}é".into(), command: Default::default() },
+    );
     let golden = r#""kubectl#3","what":"command","line":"echo \"a\\b\"\n\t\u0001é"}"#;
     assert_eq!(written(note), format!("{start}{golden}"));
 
@@ -314,7 +317,7 @@ fn next(what: &What) -> Option<What> {
     let subresource = Subresource::Status;
     let node: std::sync::Arc<str> = "worker-1".into();
     Some(match what {
-        What::Started => What::Command { line: "kubectl get pods".into() },
+        What::Started => What::Command { line: "kubectl get pods".into(), command: Default::default() },
         What::Command { .. } => What::Exited { code: -1 },
         What::Exited { .. } => What::Mark { text: "now".into() },
         What::Mark { .. } => What::Remark { text: "so".into() },

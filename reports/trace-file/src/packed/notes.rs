@@ -8,6 +8,7 @@ use etcd::{EtcdNote, LeaseId};
 use objects::pod_terms::CpuMemory;
 use objects::{ConditionStatus, EventType, Phase};
 use protocol::client::Agent;
+use protocol::command::{Command, Effect};
 use protocol::process::Ending;
 use protocol::request::{Subresource, Throttling, Verb};
 use protocol::scheduler::explain::{DryRun, Explanation, InVainNodes, NodeScore, Rejected, Woken};
@@ -63,9 +64,15 @@ macro_rules! fields {
     };
 }
 
+fields!(Command: program, verb, subcommand, namespace, operands, after_dash, flags, effect, is_endless,
+    has_unknown_flag, is_call);
+variants!(Effect:
+    0 Local, 1 Reads, 2 Waits, 3 Enters, 4 Forwards, 5 Creates, 6 Ensures, 7 Changes, 8 Drains, 9 Unknown,
+);
+
 variants!(What:
     0 Started,
-    1 Command { line },
+    1 Command { line, command },
     2 Exited { code },
     3 Mark { text },
     4 Remark { text },

@@ -284,6 +284,16 @@ impl<T: Packed> Packed for Box<T> {
     }
 }
 
+impl<T: Packed> Packed for Arc<T> {
+    fn pack(&self, out: &mut Packer) {
+        T::pack(self, out);
+    }
+
+    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
+        T::unpack(from).map(Arc::new)
+    }
+}
+
 impl<A: Packed, B: Packed> Packed for (A, B) {
     fn pack(&self, out: &mut Packer) {
         self.0.pack(out);

@@ -18,7 +18,7 @@ pub fn describe_command(tool: Tool, argv: &[String]) -> Command {
     command.effect = row.effect;
 
     let known = list_known_flags(tool, target);
-    let Ok(line) = parse(&rest, known.clone()) else { return command };
+    let Ok(line) = parse(&rest, known.clone()) else { return Command { has_unknown_flag: true, ..command } };
     if line.on("help") {
         return Command { effect: Effect::Local, ..command };
     }

@@ -9,6 +9,9 @@ use super::command_table::COMMANDS;
 use super::commands::{arguments, split_command};
 use super::flags::{Args, DryRun, Flag, find, first_word};
 
+/// The name under which all unknown flags are read.
+const UNKNOWN: &str = "";
+
 /// Describes `argv`, which comes without the program's name. A line that kubectl would refuse is described as far as
 /// it can be read, because the lines of lessons have placeholders and flags of other versions.
 pub fn describe_command(argv: &[String]) -> Command {
@@ -23,6 +26,7 @@ pub fn describe_command(argv: &[String]) -> Command {
     let flags = row.map_or(&[][..], |row| row.flags);
     let line = read_leniently(words, flags);
     command.flags = list_flags(&line, flags);
+    command.has_unknown_flag = line.has(UNKNOWN);
     let args = Args::new(String::new(), line, flags);
     command.namespace = args.global("namespace").map(str::to_owned);
     command.effect = match row {
@@ -37,10 +41,10 @@ pub fn describe_command(argv: &[String]) -> Command {
     command
 }
 
-/// Accepts any value for a flag, and takes an unknown flag for a switch without a name.
+/// Accepts any value for a flag, and takes an unknown flag for a switch.
 fn read_leniently(mut words: Vec<String>, flags: &[&[Flag]]) -> Line {
     let find_flag = |written: pflag::Written<'_>| {
-        let flag = find(written, flags).unwrap_or(pflag::Flag { name: "", short: None, takes: Takes::Bool });
+        let flag = find(written, flags).unwrap_or(pflag::Flag { name: UNKNOWN, short: None, takes: Takes::Bool });
         let takes = match flag.takes {
             Takes::Bool => Takes::TextOr("true"),
             Takes::Int(_) | Takes::Uint(_) | Takes::Duration => Takes::Text,
@@ -125,6 +129,6 @@ mod tests {
     fn a_line_that_kubectl_refuses_is_described_too() {
         let command = described("scale --new deployment web --replicas=<N> -n");
         assert_eq!((command.effect, command.flag("replicas")), (Effect::Changes, Some("<N>")));
-        assert_eq!(command.operands, ["deployment", "web"]);
+        assert_eq!((command.operands.join(" "), command.has_unknown_flag), ("deployment web".into(), true));
     }
 }

@@ -1,7 +1,10 @@
 //! Hands a command line to the parser of its program, which says what it is meant to do.
 
+use std::sync::Arc;
+
 use etcdctl::Tool;
 pub use protocol::command::{Command, Effect};
+use protocol::trace::What;
 use wavetank_engine::container::shell::Survey;
 
 /// Stands for a word that the shell has yet to expand, such as `$POD`.
@@ -17,8 +20,20 @@ pub fn describe(program: &str, arguments: &[String]) -> Command {
     }
 }
 
-/// Describes the line of a trace record: one program, whose words are joined by blanks, without quotes.
-pub fn describe_recorded(line: &str) -> Command {
+/// The content of a command's record, from its line alone, which is all that a trace file has. The line has no quotes,
+/// so an argument with blanks is read as several.
+pub fn read_record(line: &str) -> What {
+    let mut command = describe_words(line);
+    // A request of a real client, such as `operator: update pods web`. Only those that write are recorded.
+    if command.program.ends_with(':') && !command.operands.is_empty() {
+        command.verb = command.operands.remove(0);
+        command.effect = Effect::Changes;
+        command.is_call = true;
+    }
+    What::Command { line: line.into(), command: Arc::new(command) }
+}
+
+fn describe_words(line: &str) -> Command {
     let words = Vec::from_iter(line.split_whitespace().map(str::to_owned));
     words.split_first().map_or_else(Command::default, |(program, arguments)| describe(program, arguments))
 }
@@ -30,6 +45,11 @@ pub fn describe_all(line: &str) -> Vec<Command> {
     for call in &Survey::of(&["bash", "-c", line]).calls {
         let arguments = Vec::from_iter(call.args.iter().map(|word| word.as_deref().unwrap_or(UNEXPANDED).to_owned()));
         commands.push(describe(&call.program, &arguments));
+    }
+    // The shell refuses some lines that a script may pass to kubectl, and those of a lesson with a `<placeholder>`.
+    if commands.is_empty() {
+        let first = describe_words(line.lines().next().unwrap_or(line));
+        commands.extend(Some(first).filter(|first| !first.verb.is_empty()));
     }
     commands
 }

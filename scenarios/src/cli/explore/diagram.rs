@@ -51,7 +51,7 @@ impl RedactedRun<'_> {
     fn redact_record(&self, record: &Record) -> Option<Record> {
         let what = match &record.note.what {
             What::Mark { text } => What::Mark { text: self.redactor.redact(text).into() },
-            What::Command { line } => What::Command { line: self.redactor.redact(line).into() },
+            What::Command { line, .. } => simulation::commands::read_record(&self.redactor.redact(line)),
             _ => return None,
         };
         let mut redacted = record.clone();

@@ -5,33 +5,15 @@ use std::sync::Arc;
 
 use objects::{Key, Kind};
 use protocol::client::Agent;
+use protocol::command::{Command as Asked, Effect};
 use protocol::request::{Subresource, Verb};
 use protocol::trace::{Note, What};
 
+use crate::choosing::command_names::{list_subjects, name_action};
 use crate::duration::SECOND;
 
 /// Limit on the writes, and on the refusals, that are kept of one command.
 const REQUESTS: usize = 500;
-/// Verbs of kubectl and etcdctl that are meant to change something.
-const CHANGING: &str = "annotate apply autoscale cordon create delete drain edit expose label patch replace run scale \
-    set taint uncordon compact compaction defrag del put move-leader";
-/// The same of two words.
-const CHANGING_PAIRS: [&str; 7] = [
-    "rollout undo",
-    "rollout restart",
-    "rollout pause",
-    "rollout resume",
-    "alarm disarm",
-    "member add",
-    "member remove",
-];
-/// Verbs that have a second word.
-const GROUPS: [&str; 8] = ["set", "rollout", "alarm", "member", "endpoint", "snapshot", "auth", "config"];
-/// Verbs that take their time when all is well.
-const WAITING: &str = "wait rollout watch logs exec attach debug port-forward proxy drain delete cp";
-/// Flags whose value is the next word.
-const VALUED: &str = "-n --namespace --context --kubeconfig -f --filename -k -l --selector -o -p --as --type --endpoints \
-    --cacert --cert --key -w";
 
 #[derive(Clone, Debug)]
 pub(in crate::choosing::drawing) struct Command {
@@ -58,7 +40,7 @@ pub(in crate::choosing::drawing) struct Command {
     pub waits: bool,
     pub writes: Vec<Write>,
     pub refusals: Vec<Refusal>,
-    line: Arc<str>,
+    asked: Arc<Asked>,
 }
 
 #[derive(Clone, Debug)]
@@ -83,24 +65,10 @@ pub(in crate::choosing::drawing) struct Refusal {
 }
 
 impl Command {
-    fn new(at: u64, tool: &str, line: &Arc<str>) -> Command {
-        let among = |list: &str, word: &str| list.split_whitespace().any(|one| one == word);
-        let words =
-            || line.lines().next().unwrap_or_default().split_whitespace().skip(1).take_while(|word| *word != "--");
-        let mut operands = Vec::new();
-        let mut is_value = false;
-        for word in words().take(40) {
-            if !std::mem::replace(&mut is_value, among(VALUED, word)) && !word.starts_with('-') {
-                operands.push(word.to_owned());
-            }
-        }
-        let length = if operands.first().is_some_and(|first| GROUPS.contains(&first.as_str())) { 2 } else { 1 };
-        let first = operands.first().cloned().unwrap_or_default();
-        let verb = operands.drain(..length.min(operands.len())).collect::<Vec<_>>().join(" ");
-        operands.truncate(2);
-        let is_trial = words().any(|word| word.starts_with("--dry-run") && word != "--dry-run=none");
-        let follows =
-            words().any(|word| matches!(word, "-w" | "-i" | "-it" | "-ti" | "--rm") || word.starts_with("--watch"));
+    fn new(at: u64, tool: &str, asked: &Arc<Asked>) -> Command {
+        let verb = name_action(asked);
+        let is_attached = asked.is_kubectl() && ["attach", "rm", "stdin"].iter().any(|flag| asked.has(flag));
+        let takes_time = matches!(asked.effect, Effect::Waits | Effect::Enters | Effect::Drains) || verb == "delete";
         Command {
             start: at,
             end: at,
@@ -108,22 +76,21 @@ impl Command {
             is_real: false,
             reads: None,
             watches_first: false,
-            changes: !is_trial && (among(CHANGING, &first) || CHANGING_PAIRS.contains(&verb.as_str())),
-            waits: among(WAITING, &first) || follows && tool == "kubectl",
+            changes: asked.effect.writes(),
+            waits: takes_time || is_attached || asked.is_endless,
             verb,
-            operands,
+            operands: list_subjects(asked).into_iter().take(2).map(str::to_owned).collect(),
             code: None,
             status: None,
             writes: Vec::new(),
             refusals: Vec::new(),
-            line: line.clone(),
+            asked: asked.clone(),
         }
     }
 
     /// Only its requests tell what a real program is meant to do.
-    fn of_real_program(at: u64, line: &Arc<str>) -> Command {
-        let tool = line.split(' ').next().unwrap_or_default();
-        Command { is_real: true, changes: false, waits: true, ..Command::new(at, tool, line) }
+    fn of_real_program(at: u64, asked: &Arc<Asked>) -> Command {
+        Command { is_real: true, changes: false, waits: true, ..Command::new(at, &asked.program, asked) }
     }
 
     /// Whether it is a real program that has followed the cluster from its start, or until it was stopped.
@@ -158,8 +125,12 @@ impl Command {
 
     /// The value of `--replicas`.
     pub fn replicas(&self) -> Option<u32> {
-        let (_, rest) = self.line.split_once("--replicas")?;
-        rest.trim_start_matches(['=', ' ']).split_whitespace().next()?.parse().ok()
+        self.asked.flag("replicas")?.parse().ok()
+    }
+
+    /// Whether the API server accepts its writes without storing them. helm spells the flag as kubectl does.
+    fn is_server_dry_run(&self) -> bool {
+        self.asked.flag("dry-run") == Some("server") || self.asked.operands.iter().any(|it| it == "--dry-run=server")
     }
 }
 
@@ -182,9 +153,9 @@ impl Reader {
             self.commands[*place].status = status;
         }
         match (&note.what, &note.object) {
-            (What::Command { line }, _) if note.by.is_real_program() => {
+            (What::Command { command, .. }, _) if note.by.is_real_program() => {
                 self.running.insert(note.by, self.commands.len());
-                self.commands.push(Command::of_real_program(at, line));
+                self.commands.push(Command::of_real_program(at, command));
             }
             (What::Request { from, verb, .. }, Some((kind, _))) if from.is_real_program() && !verb.mutating() => {
                 let Some(command) = self.running.get(from).map(|place| &mut self.commands[*place]) else { return };
@@ -193,10 +164,10 @@ impl Reader {
                     command.watches_first = *verb == Verb::Watch && !command.changes;
                 }
             }
-            (What::Command { line }, _) => {
+            (What::Command { command, .. }, _) => {
                 let tool = if matches!(note.by, Agent::Etcdctl(_)) { "etcdctl" } else { "kubectl" };
                 self.running.insert(note.by, self.commands.len());
-                self.commands.push(Command::new(at, tool, line));
+                self.commands.push(Command::new(at, tool, command));
             }
             (What::Exited { code }, _) => {
                 if let Some(place) = self.running.remove(&note.by) {
@@ -211,8 +182,8 @@ impl Reader {
                 let eviction = *subresource == Subresource::Eviction;
                 if *code >= 400 && command.refusals.len() < REQUESTS {
                     command.refusals.push(Refusal { at, code: *code, reason: reason.to_string(), kind, eviction });
-                    command.changes |= command.is_real && !command.line.contains("--dry-run=server");
-                } else if *code < 400 && command.writes.len() < REQUESTS && !command.line.contains("--dry-run=server") {
+                    command.changes |= command.is_real && !command.is_server_dry_run();
+                } else if *code < 400 && command.writes.len() < REQUESTS && !command.is_server_dry_run() {
                     command.writes.push(Write {
                         at,
                         creates: *code == 201 && *subresource == Subresource::None,
@@ -249,26 +220,4 @@ pub(in crate::choosing::drawing) fn stores(verb: Verb, subresource: Subresource,
     verb.mutating()
         && !matches!(subresource, Attach | Exec | PortForward | Proxy | Token)
         && !kind.name().ends_with("Review")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_verb_is_found_among_flags() {
-        let read = |line: &str| {
-            let command = Command::new(0, "kubectl", &line.into());
-            (command.name(), command.changes, command.waits, command.replicas())
-        };
-        assert_eq!(
-            read("kubectl -n shop scale deploy/web --replicas 5"),
-            ("kubectl scale".into(), true, false, Some(5))
-        );
-        assert_eq!(read("kubectl set image deploy/web web=x"), ("kubectl set image".into(), true, false, None));
-        assert_eq!(read("kubectl rollout status deploy/web"), ("kubectl rollout status".into(), false, true, None));
-        assert_eq!(read("kubectl run a --dry-run=client -- sh -w"), ("kubectl run".into(), false, false, None));
-        assert_eq!(read("kubectl get pods -w"), ("kubectl get".into(), false, true, None));
-        assert_eq!(read(""), ("kubectl".into(), false, false, None));
-    }
 }

@@ -79,7 +79,7 @@ impl<'a> AccountBuilder<'a> {
             (What::FaultBegan { fault }, _) => self.fault_began(fault),
             (What::FaultEnded { fault }, _) => self.fault_ended(fault),
             (What::Started, _) => self.process_started(note.by),
-            (What::Command { line }, _) => drop(self.running_commands.insert(note.by, line.clone())),
+            (What::Command { line, .. }, _) => drop(self.running_commands.insert(note.by, line.clone())),
             (What::Exited { code }, _) => self.command_ended(note.by, *code),
             (What::Etcd(step), _) => self.etcd(note.by, step),
             (What::Committed { change, .. }, Some((Kind::Node, key))) => self.node_written(&key.name, change),

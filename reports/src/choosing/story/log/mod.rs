@@ -13,6 +13,7 @@ use etcd::EtcdNote;
 use kernel::Instant;
 use objects::{Key, Kind};
 use protocol::client::Agent;
+use protocol::command::Command;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
@@ -104,7 +105,7 @@ pub(super) struct Entry {
 /// What a record reports, as far as stories need it.
 #[derive(Debug)]
 pub(super) enum Act {
-    Command(Arc<str>),
+    Command(Arc<str>, Arc<Command>),
     FaultBegan(Arc<FaultNote>),
     FaultEnded(Arc<str>),
     Request {
@@ -359,7 +360,7 @@ impl<'a> Log<'a> {
     /// Whether a record belongs to the same task as its cause: not if another component was notified of a write.
     fn continues(&self, cause: Place, by: Agent, act: &Act) -> bool {
         match act {
-            Act::Reconcile | Act::Command(_) => false,
+            Act::Reconcile | Act::Command(..) => false,
             Act::Request { .. } | Act::Reply { .. } | Act::Etcd(_) | Act::Committed(_) => true,
             _ => matches!(self.entries[cause].act, Act::Reply { .. }) || self.entries[cause].by == by,
         }
@@ -461,7 +462,7 @@ impl<'a> Log<'a> {
 
 fn act(what: &What) -> Act {
     match what {
-        What::Command { line } => Act::Command(line.clone()),
+        What::Command { line, command } => Act::Command(line.clone(), command.clone()),
         What::FaultBegan { fault } => Act::FaultBegan(fault.clone()),
         What::FaultEnded { fault } => Act::FaultEnded(fault.clone()),
         What::Request { from, verb, subresource } => {

@@ -26,7 +26,7 @@ use wavetank_engine::objects::status::Status;
 use wavetank_engine::objects::{Kind, json as api_json};
 use wavetank_engine::protocol::request::{Answer as EngineAnswer, Delivery, WatchKind};
 use wavetank_engine::protocol::user::User;
-use wavetank_engine::trace::{Note, What};
+use wavetank_engine::trace::Note;
 use wavetank_engine::world::Mail;
 
 use self::commands::Running;
@@ -140,8 +140,7 @@ impl Session {
         let writes = !matches!(call.verb, ApiVerb::Get | ApiVerb::List | ApiVerb::Watch);
         let record = match writes {
             true => {
-                let line = described(&call, program).into();
-                self.world.note(RecordId(0), Note::new(agent, What::Command { line }))
+                self.world.note(RecordId(0), Note::new(agent, crate::commands::read_record(&described(&call, program))))
             }
             false => RecordId(0),
         };

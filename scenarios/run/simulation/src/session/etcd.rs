@@ -25,7 +25,8 @@ impl Session {
         let number = self.processes.len() as u32 + 1;
         let name = if tool == Tool::Etcdctl { "etcdctl" } else { "etcdutl" };
         let line = format!("{name} {}", argv.join(" "));
-        if tool == Tool::Etcdutl && argv.iter().any(|word| word.starts_with("--wal-dir")) {
+        let command = etcdctl::describe_command(tool, &argv);
+        if command.has("wal-dir") {
             self.world
                 .report_assumption(AssumptionKind::IgnoredFlag.about(name.to_owned()).subject("etcdutl --wal-dir"));
         }
@@ -34,7 +35,7 @@ impl Session {
             process.program.env = env;
             process
         };
-        self.launch(Program::Etcdctl(Box::new(Etcdctl::new(process))), &line, Agent::Etcdctl(number), START)
+        self.launch(Program::Etcdctl(Box::new(Etcdctl::new(process))), &line, command, Agent::Etcdctl(number), START)
     }
 
     /// The virtual machine on which etcdctl and etcdutl run.

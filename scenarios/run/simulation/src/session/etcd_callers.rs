@@ -18,7 +18,7 @@ use wavetank_engine::etcd::{AlarmRequest, Request as EngineRequest};
 use wavetank_engine::event::EtcdValue;
 use wavetank_engine::kernel::Endpoint;
 use wavetank_engine::kernel::out::RecordId;
-use wavetank_engine::trace::{Note, What};
+use wavetank_engine::trace::Note;
 use wavetank_engine::world::EtcdMail;
 
 use super::{CallId, Session, etcd_terms as terms};
@@ -84,8 +84,8 @@ impl Session {
         };
         let record = match changes(&wanted) {
             true => {
-                let line = described(&request, asked).into();
-                self.world.note(RecordId(0), Note::new(Agent::Etcdctl(0), What::Command { line }))
+                let what = crate::commands::read_record(&described(&request, asked));
+                self.world.note(RecordId(0), Note::new(Agent::Etcdctl(0), what))
             }
             false => RecordId(0),
         };

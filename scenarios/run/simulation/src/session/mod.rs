@@ -115,6 +115,7 @@ pub use self::start::Start;
 use self::states::States;
 use self::workstation::{Client, Workstation};
 pub use crate::command_report::{ChangeKind, CommandReport, ObjectChange};
+use crate::commands::Command;
 pub use crate::duration::Nanos;
 use crate::history::{ChosenObjects, Recorder};
 use crate::kinds::kind_of;
@@ -318,7 +319,8 @@ impl Session {
         let number = self.processes.len() as u32 + 1;
         let setup = self.world.setup();
         let mut wait = setup.draw(&setup.profile.kubectl_start, "kubectl", "start", "", number.into());
-        if argv.first().is_some_and(|verb| verb == "apply") {
+        let command = ::kubectl::describe_command(&argv);
+        if command.verb == "apply" {
             wait += setup.draw(&setup.profile.kubectl_schema, "kubectl", "schema", "", number.into());
         }
         let seed = setup.rng("kubectl", "names", "", number.into()).bits();
@@ -334,15 +336,18 @@ impl Session {
             program.count_requests_apart();
         }
         let program = Program::Kubectl(Box::new(program));
-        self.launch(program, &line, Agent::Kubectl(number), wait)
+        self.launch(program, &line, command, Agent::Kubectl(number), wait)
     }
 
     /// Starts a process that appears as `agent` in the trace; `wait` is its start-up time.
-    fn launch(&mut self, program: Program, line: &str, agent: Agent, wait: Duration) -> ProcessId {
+    fn launch(&mut self, program: Program, line: &str, command: Command, agent: Agent, wait: Duration) -> ProcessId {
         let process = ProcessId(self.processes.len() as u32 + 1);
-        let record = self.world.note(RecordId(0), Note::new(agent, What::Command { line: line.into() }));
+        let command = Arc::new(command);
+        let what = What::Command { line: line.into(), command: command.clone() };
+        let record = self.world.note(RecordId(0), Note::new(agent, what));
         let mut running = Running::new(program, agent, record);
         running.line = line.into();
+        running.command = Some(command);
         self.world.cut_traffic_results();
         let timer = running.wake;
         self.processes.insert(process, running);

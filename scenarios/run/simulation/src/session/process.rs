@@ -18,6 +18,7 @@ use super::kubectl::Kubectl;
 use super::programs::ExecRule;
 use super::workstation::TerminalId;
 use super::{CommandReport, Exit, Nanos, ProcessId, Session, Stream};
+use crate::commands::Command;
 
 /// An event for a process.
 pub(super) enum Wake {
@@ -36,6 +37,8 @@ pub(super) struct Running {
     pub(super) program: Program,
     /// The command line of kubectl or etcdctl, or what was typed.
     pub(super) line: Arc<str>,
+    /// What the line of kubectl or etcdctl asks for.
+    pub(super) command: Option<Arc<Command>>,
     pub(super) agent: Agent,
     /// The trace record that causes its next action: the command, or the last message it received.
     pub(super) record: RecordId,
@@ -89,6 +92,11 @@ impl Session {
     pub fn command_report(&self, process: ProcessId) -> Option<&CommandReport> {
         self.processes.get(&process)?.report()
     }
+
+    /// What a kubectl or etcdctl was asked to do; `None` for other processes.
+    pub fn described_command(&self, process: ProcessId) -> Option<Arc<Command>> {
+        self.processes.get(&process)?.command.clone()
+    }
 }
 
 impl Running {
@@ -96,6 +104,7 @@ impl Running {
         Running {
             program,
             line: Arc::default(),
+            command: None,
             agent,
             record,
             started: false,

@@ -117,7 +117,7 @@ impl Steps {
     fn say(&mut self, record: &Record) -> Option<Description> {
         let note = &record.note;
         match &note.what {
-            What::Command { line } => described(Weight::Script, format!("$ {line}")),
+            What::Command { line, .. } => described(Weight::Script, format!("$ {line}")),
             What::Exited { code: 0 } => None,
             What::Exited { code } => described(Weight::Notable, format!("exited with code {code}")),
             What::Mark { text } => described(Weight::Script, format!("mark: {text}")),

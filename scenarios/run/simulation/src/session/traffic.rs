@@ -184,7 +184,7 @@ impl Session {
                 What::Pod { step, .. } => format!("{by}:{about} {}", step.as_str()),
                 What::Ended { how } => format!("{by} {}", how.as_str()),
                 What::Rules { .. } => format!("{by}: rules written"),
-                What::Command { line } => format!("{by}: {line}"),
+                What::Command { line, .. } => format!("{by}: {line}"),
                 What::FaultBegan { fault } => fault.to_string(),
                 What::Input { text } => text.to_string(),
                 What::Wait(wait) if wait.awaited == Awaited::Watch => format!("{by}: watch broken"),

@@ -220,7 +220,7 @@ impl<'a> Reader<'a> {
         let at = self.context.excerpt.find_instant(record);
         let by = record.note.by;
         match &record.note.what {
-            What::Command { line } => self.name_command(by, line),
+            What::Command { line, .. } => self.name_command(by, line),
             What::Exited { .. } => drop(self.commands.remove(&by)),
             What::Started => self.listed.retain(|(client, _)| *client != by),
             _ => {}

@@ -46,7 +46,9 @@ impl Session {
         };
         let key = self.take_program_key();
         let agent = Agent::real_program(self.real_programs.started);
-        let record = self.world.note(RecordId(0), Note::new(agent, What::Command { line: command.line().into() }));
+        let described = Arc::new(crate::commands::describe(name, arguments));
+        let what = What::Command { line: command.line().into(), command: described };
+        let record = self.world.note(RecordId(0), Note::new(agent, what));
         self.world.cut_traffic_results();
 
         let at = self.world.now();
