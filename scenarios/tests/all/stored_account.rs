@@ -10,8 +10,10 @@ use figures::film_request;
 use serde_json::json;
 use simulation::session::{Overrides, Session};
 use wavetank_engine::Fault;
+use wavetank_engine::trace::What;
+use wavetank_engine::trace::fault::FaultNote;
 use wavetank_reports::Theme;
-use wavetank_reports::account::{Account, Steps, Target, WaitCause};
+use wavetank_reports::account::{Account, FaultKind, Steps, Target, WaitCause};
 use wavetank_reports::pictures::{Detail, Kind};
 
 use crate::folder::Folder;
@@ -134,7 +136,7 @@ fn a_derived_account_has_the_pod_for_which_the_script_waited_last() {
 }
 
 #[test]
-fn the_label_of_a_fault_gives_its_kind_and_targets() {
+fn the_record_of_a_fault_has_its_kind_and_targets() {
     let faults = [
         r#"crash("node/worker-1")"#,
         r#"crash("kubelet/worker-2")"#,
@@ -148,12 +150,62 @@ fn the_label_of_a_fault_gives_its_kind_and_targets() {
         r#"registry_lacks("nginx:9")"#,
         r#"registry_down("ghcr.io")"#,
         r#"pod_network_down("worker-3")"#,
+        r#"watch_drop("kube-scheduler", "300ms", "expire")"#,
     ];
     let then = faults.map(|fault| format!(r#"let fault = {fault}; run_for("1s"); fault.end(); run_for("1s");"#));
     let (observed, derived) = observed_and_derived(&run("", &then.concat()));
 
     assert_eq!(derived.faults.len(), faults.len());
     assert_eq!(derived.faults, observed.faults);
+}
+
+fn list_recorded_faults(folder: &Folder) -> Vec<FaultNote> {
+    let mut faults = Vec::new();
+    let read = open(folder).each_record(|record| {
+        if let What::FaultBegan { fault } = &record.note.what {
+            faults.push(FaultNote::clone(fault));
+        }
+    });
+    read.unwrap();
+    faults
+}
+
+#[test]
+fn a_trace_with_only_labels_gets_its_faults_from_the_account_or_else_from_the_labels() {
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/snapshots/fault-labels");
+    let copy = |name: &str| String::from_utf8(fs::read(stored.join(name)).unwrap()).unwrap();
+    let old = Folder::outside_of_repositories();
+    old.write("out/a/trace.jsonl", &copy("trace.jsonl"));
+    old.write(FILE, &copy("account.json"));
+    assert!(!copy("trace.jsonl").contains("targets"));
+
+    let new = Folder::outside_of_repositories();
+    new.write("a.rhai", &copy("faults.rhai"));
+    new.run("run -q a.rhai --format trace").ends(0);
+    fs::remove_file(new.0.join(FILE)).unwrap();
+    let expected = list_recorded_faults(&new);
+    let (of_pods, others) = expected.split_last().unwrap();
+    assert_eq!(others.len(), 12);
+    assert_eq!(of_pods.targets[&FaultKind::Pods], [Target::Pods("deployment/web".into())]);
+
+    assert_eq!(list_recorded_faults(&old), expected);
+
+    old.write(FILE, "damaged");
+    let guessed = list_recorded_faults(&old);
+    assert_eq!(guessed[..12], *others);
+    assert_eq!(guessed[12].targets, [(FaultKind::Pods, Vec::new())].into());
+}
+
+#[test]
+fn a_stored_fault_goes_by_its_values_and_not_by_its_label() {
+    let folder = run("", r#"pod_network_down("worker-1"); run_for("1s");"#);
+    let trace = folder.read("out/a/trace.jsonl");
+    assert!(trace.contains(r#""targets":{"pod-network":[{"node":"worker-1"}]},"names":["worker-1"]"#));
+    folder.write("out/a/trace.jsonl", &trace.replace("no pod network on worker-1", "node/worker-2 down"));
+    fs::remove_file(folder.0.join(FILE)).unwrap();
+
+    let fault = &open(&folder).account().unwrap().faults[0];
+    assert_eq!((fault.label.as_str(), fault.kind()), ("node/worker-2 down", Some(FaultKind::PodNetwork)));
 }
 
 #[test]

@@ -189,7 +189,7 @@ impl Fault {
                 Ok("the certificates are new".to_owned())
             }
             Fault::FullDisk(member) => {
-                let space = over(session, &format!("full disk of {member}"));
+                let space = over(session, &[FaultKind::FullDisk], member);
                 let _ = session.restart(member);
                 space
             }
@@ -201,15 +201,19 @@ impl Fault {
             }
             Fault::Clock { process, .. } => session.clock_skew(process, 0),
             Fault::WatchDelay { client, .. } => session.watch_delay(client, Duration::ZERO),
-            Fault::WatchDrop { client, .. } => over(session, &format!("watches of {client} ")),
+            Fault::WatchDrop { client, .. } => over(session, &[FaultKind::WatchDelay, FaultKind::WatchDrop], client),
             Fault::Webhook { name, .. } => session.webhook_up(name),
         }
     }
 }
 
-/// Ends all faults whose names have this prefix.
-fn over(session: &mut Session, name: &str) -> Result<String, Diagnostic> {
-    let faults = session.world().faults_in_force();
-    let ids: Vec<FaultId> = faults.filter(|(_, other, _)| *other == name).map(|(id, ..)| id).collect();
+/// Ends all faults of these kinds that were begun for this name.
+fn over(session: &mut Session, kinds: &[FaultKind], name: &str) -> Result<String, Diagnostic> {
+    let mut ids: Vec<FaultId> = Vec::new();
+    for struck in session.world().fault_log().iter().filter(|struck| struck.ended.is_none()) {
+        if struck.note.names == [name] && kinds.iter().any(|kind| struck.note.targets.contains_key(kind)) {
+            ids.push(struck.id);
+        }
+    }
     Ok(session.end_faults(&ids).join("; "))
 }
