@@ -229,6 +229,9 @@ impl Stored {
                     }
                     last = Some(record.id.0);
                     self.complete_fault(&mut record);
+                    if let What::Command { line, .. } = &record.note.what {
+                        record.note.what = simulation::commands::read_record(line);
+                    }
                     take(&record);
                 }
                 Ok(None) => {}
