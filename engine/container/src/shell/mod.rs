@@ -61,9 +61,12 @@ pub struct Shell {
     state: State,
 }
 
-/// Whether a name is that of a command of bash, of a shell, or of a general tool such as `jq`.
+/// Whether a name is that of a command of bash, a shell, or a program that a person's computer has.
 pub fn has_command(name: &str) -> bool {
-    builtins::find(name, Dialect::Bash).is_some() || find(name, name).is_some() || crate::tools::is_general(name)
+    builtins::find(name, Dialect::Bash).is_some()
+        || find(name, name).is_some()
+        || crate::tools::is_general(name)
+        || crate::tools::OF_HOST.contains(&name)
 }
 
 /// The shell of an executable; busybox is one if it is called so. `sh` is that of the container: busybox's, or Debian's

@@ -31,7 +31,21 @@ pub(crate) use host::HostProgram;
 /// A program's name, its options and operands, and how it starts.
 pub(crate) type Entry = (&'static str, &'static str, Tool);
 
-/// Programs that a person's computer has, and Debian's base image has not. The host adds its own, such as `kubectl`.
+/// Programs of a person's computer beyond [`COMPUTER`]. The host runs most of them, if they are simulated.
+#[rustfmt::skip]
+pub const OF_HOST: &[&str] = &[
+    "ansible", "apparmor_parser", "argocd", "aws", "az", "brew", "calicoctl", "capsh", "cilium", "clear", "containerd",
+    "crictl", "ctr", "docker", "docker-compose", "doctl", "dos2unix", "eksctl", "etcdctl", "etcdutl", "expect", "flux",
+    "gcloud", "gedit", "git", "go", "helm", "hexdump", "htop", "ifconfig", "ip", "iptables", "istioctl", "java",
+    "journalctl", "k", "k3d", "k3s", "k6", "k9s", "kill", "killall", "kind", "kompose", "kubeadm", "kubectl", "kubectx",
+    "kubelet", "kustomize", "linkerd", "lsof", "make", "minikube", "modprobe", "mongosh", "mount", "mvn", "mysql",
+    "ncat", "nerdctl", "netcat", "nmap", "node", "npm", "oc", "perl", "pip", "pip3", "podman", "popeye", "psql",
+    "pstree", "python", "python3", "redis-cli", "route", "rsync", "ruby", "scp", "service", "skaffold", "skopeo",
+    "snap", "ssh", "ssh-copy-id", "ssh-keygen", "stern", "strace", "su", "swapoff", "swapon", "systemctl", "tcpdump",
+    "terraform", "tilt", "tmux", "traceroute", "trivy", "unzip", "vagrant", "velero", "w", "wrk", "yum", "zip",
+];
+
+/// Tools that a person's computer has, and Debian's base image has not.
 pub const COMPUTER: &[&str] = &[
     "ab",
     "bc",

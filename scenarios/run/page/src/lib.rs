@@ -86,6 +86,7 @@ pub use origins::Origins;
 pub use page::Page;
 pub use placeholder::{Placeholder, fill, placeholders};
 pub use plan::{Plan, RulePicture, Substitute};
+pub use programs::is_installer;
 pub use step::{Command, Place, Shown, Step};
 pub use task::Task;
 pub use translate::translate;

@@ -32,7 +32,8 @@ pub(crate) fn judge(line: &str, vocabulary: &Vocabulary<'_>) -> Likeness {
     if defines_function(line) {
         return Likeness::Typed;
     }
-    if !line.starts_with(|c: char| c.is_ascii_alphabetic() || matches!(c, '.' | '/' | '_' | '~')) {
+    let begins_as_call = line.starts_with(|c: char| c.is_ascii_alphabetic() || matches!(c, '.' | '/' | '_' | '~'));
+    if !begins_as_call || !line.contains(char::is_alphanumeric) {
         return Likeness::Printed;
     }
     if let Some((name, value)) = assignment(line) {
@@ -54,7 +55,9 @@ pub(crate) fn judge(line: &str, vocabulary: &Vocabulary<'_>) -> Likeness {
         return Likeness::Typed;
     }
     let useful = !rest.trim().is_empty() || ALONE.contains(&word);
-    if is_known(word) && useful && !is_sentence(line) {
+    // An object or a resource may have the name of a program, as `jobs` has. kubectl puts three blanks between columns.
+    let has_columns = rest.starts_with("  ") && rest.trim().contains("   ");
+    if is_known(word) && useful && !is_sentence(line) && !has_columns {
         Likeness::Typed
     } else if WORDS.binary_search(&word).is_ok() && useful && !is_table_row(line) {
         Likeness::Either

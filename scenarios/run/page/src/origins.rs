@@ -32,6 +32,11 @@ impl Origins {
         Some((&run.file, run.line.saturating_add(line - run.from)))
     }
 
+    /// The files of the page, relative to its folder. One that other files interrupt comes several times.
+    pub fn list_files(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|run| run.file.as_str())
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -2,51 +2,49 @@
 
 use std::collections::BTreeSet;
 
+use container::shell::has_command;
+
 /// Programs that work on a cluster. A block that begins with one of them is typed, whatever its language says.
 const CLUSTER: &[&str] = &["curl", "docker", "etcdctl", "helm", "k", "kubectl", "minikube"];
 
-/// Programs whose names are no words of outputs. Sorted.
+/// Programs that install and remove things in a cluster, of which wavetank simulates little or nothing.
 #[rustfmt::skip]
-const KNOWN: &[&str] = &[
-    "aa-status", "ab", "alias", "amqp-consume", "amqp-declare-queue", "amqp-publish", "apk", "apparmor_parser", "apt",
-    "apt-cache", "apt-get", "apt-key", "apt-mark", "argocd", "awk", "aws", "az", "base32", "base64", "bash", "bc", "brew",
-    "buildah", "bzip2", "calicoctl", "cat", "cd", "cfssl", "cfssljson", "chgrp", "chmod", "choco", "chown", "chroot",
-    "cilium", "clear", "cmctl", "containerd", "cosign", "cp", "cqlsh", "crictl", "ctr", "curl", "cut", "df", "diff", "dig",
-    "dnf", "docker", "docker-compose", "doctl", "dpkg", "du", "echo", "egrep", "eksctl", "emacs", "env", "envsubst",
-    "etcdctl", "etcdutl", "eval", "exit", "export", "fdisk", "flux", "fortio", "gcloud", "getenforce", "git", "gpg", "grep",
-    "groupadd", "gunzip", "gzip", "head", "helm", "helmfile", "hey", "hostnamectl", "htop", "httping", "ifconfig", "iperf",
-    "iperf3", "iptables", "iptables-save", "ipvsadm", "istioctl", "java", "journalctl", "jp", "jq", "k", "k3d", "k3s",
-    "k3sup", "k6", "k9s", "kill", "killall", "kind", "kompose", "krew", "kubeadm", "kubebuilder", "kubectl", "kubectl.exe",
-    "kubectx", "kubens", "kubeseal", "kustomize", "linkerd", "ln", "logout", "ls", "lsb_release", "lsblk", "lscpu", "lsof",
-    "md5sum", "microk8s", "minikube", "mkdir", "mkfs.ext4", "mknod", "modprobe", "mongo", "mongosh", "mount", "mv", "mvn",
-    "mysql", "nano", "nc", "nerdctl", "netcat", "netstat", "nodetool", "nohup", "npm", "nsenter", "nslookup", "openssl",
-    "passwd", "perl", "pgrep", "pidof", "ping", "pip", "pip3", "pkill", "podman", "popeye", "printenv", "printf", "psql",
-    "pwd", "python", "python3", "rabbitmqadmin", "reboot", "redis-cli", "rm", "rmdir", "rpm", "rsync", "runc", "scoop",
-    "scp", "sed", "seq", "setenforce", "sh", "sha256sum", "sha512sum", "shuf", "shutdown", "siege", "skaffold", "skopeo",
-    "sleep", "snap", "ssh", "ssh-copy-id", "ssh-keygen", "stern", "strace", "su", "sudo", "swapoff", "sysctl",
-    "systemctl", "tail",
-    "tar", "tcpdump", "tee", "telnet", "terraform", "tilt", "tmux", "touch", "tr", "traceroute", "tree", "trivy",
-    "ufw", "umount", "uname", "uniq", "unset", "unshare", "unzip", "update-grub", "uptime", "useradd", "usermod", "vagrant",
-    "velero", "vi", "vim", "virtualenv", "watch", "wc", "wget", "whoami", "winget", "wrk", "xargs", "xdg-open", "xxd",
-    "yamllint", "yq", "yum", "zkcli.sh", "zookeeper-shell", "zsh",
+const INSTALLERS: &[&str] = &[
+    "argocd", "calicoctl", "cilium", "cmctl", "flux", "helm", "helmfile", "istioctl", "linkerd", "minikube", "skaffold",
+    "tilt", "velero",
 ];
 
-/// Programs whose names are words as well. Sorted.
+/// Programs that pages type, and that the simulated shell does not have. Sorted.
+#[rustfmt::skip]
+const FOREIGN: &[&str] = &[
+    "aa-status", "amqp-consume", "amqp-declare-queue", "amqp-publish", "apt-cache", "apt-key", "apt-mark", "base32",
+    "buildah", "bzip2", "choco", "chroot", "cmctl", "cosign", "cqlsh", "dnf", "dpkg", "fdisk", "fortio", "getenforce",
+    "groupadd", "helmfile", "hostnamectl", "httping", "iperf", "iperf3", "iptables-save", "ipvsadm", "jp", "k3sup",
+    "krew", "kubebuilder", "kubectl.exe", "kubens", "kubeseal", "logout", "lsblk", "lscpu", "microk8s", "mkfs.ext4",
+    "mknod", "mongo", "nodetool", "nsenter", "passwd", "rabbitmqadmin", "reboot", "rpm", "runc", "scoop", "setenforce",
+    "shutdown", "siege", "ufw", "umount", "unshare", "update-grub", "useradd", "usermod", "virtualenv", "winget",
+    "yamllint", "zkcli.sh", "zookeeper-shell", "zsh",
+];
+
+/// Programs whose names are words of outputs as well. Sorted.
 #[rustfmt::skip]
 pub(crate) const WORDS: &[&str] = &[
-    "code", "command", "complete", "date", "dos2unix", "exec", "false", "fg", "file", "find", "free", "go", "groups",
-    "history", "host", "hostname", "id", "install", "ip", "kube-apiserver", "kube-scheduler", "kubelet", "less", "make",
-    "more", "node", "nproc", "open", "ps", "read", "select", "service", "set", "sort", "source", "ss", "stat", "stress",
-    "test", "time", "timeout", "top", "true", "type", "wait", "which",
+    ".", ":", "[", "arch", "ash", "break", "builtin", "code", "column", "comm", "command", "complete", "continue",
+    "dash", "date", "declare", "dos2unix", "enable", "exec", "expand", "expect", "false", "fg", "file", "find", "fold",
+    "free", "go", "groups", "hash", "help", "history", "host", "hostname", "id", "install", "ip", "kube-apiserver",
+    "kube-scheduler", "kubelet", "less", "let", "local", "make", "man", "more", "node", "nproc", "open", "paste", "ps",
+    "read", "return", "route", "select", "service", "set", "shift", "sort", "source", "ss", "stat", "stress", "strings",
+    "sync", "test", "time", "timeout", "times", "top", "trap", "true", "truncate", "type", "w", "wait", "which", "yes",
 ];
 
 /// Programs that do something without arguments.
 #[rustfmt::skip]
 pub(crate) const ALONE: &[&str] = &[
-    "bash", "clear", "date", "df", "env", "exit", "free", "history", "hostname", "htop", "id", "ifconfig",
-    "iptables-save", "ipvsadm", "k9s", "kubectx", "kubens", "logout", "ls", "lsblk", "lscpu", "lsof", "mongosh",
-    "mount", "netstat", "nproc", "printenv", "ps", "pwd", "reboot", "redis-cli", "sh", "ssh-keygen", "tcpdump", "top",
-    "uptime", "vi", "vim", "wait", "whoami", "zsh",
+    "alias", "bash", "bg", "clear", "date", "df", "env", "exit", "fg", "free", "history", "hostname", "htop", "id",
+    "ifconfig", "iptables-save", "ipvsadm", "jobs", "k9s", "kubectx", "kubens", "logout", "ls", "lsblk", "lscpu",
+    "lsof", "mktemp", "mongosh", "mount", "netstat", "nproc", "printenv", "ps", "pstree", "pwd", "reboot", "redis-cli",
+    "route", "sh", "ssh-keygen", "tcpdump", "top", "tty", "ulimit", "umask", "uname", "uptime", "uuidgen", "vi", "vim",
+    "wait", "whoami", "zsh",
 ];
 
 /// Whether a line begins the definition of a function: `name() {`, `function name {`.
@@ -60,8 +58,14 @@ pub(crate) fn defines_function(line: &str) -> bool {
     !name.is_empty() && body.is_some_and(|body| body.is_empty() || body.starts_with(['{', '(']))
 }
 
-pub(crate) fn is_known(program: &str) -> bool {
-    KNOWN.binary_search(&program).is_ok()
+/// Whether a word is the name of a program, and no word of outputs.
+pub(crate) fn is_known(word: &str) -> bool {
+    WORDS.binary_search(&word).is_err() && (has_command(word) || FOREIGN.binary_search(&word).is_ok())
+}
+
+/// Whether a program installs and removes things in a cluster, as `helm` does.
+pub fn is_installer(program: &str) -> bool {
+    INSTALLERS.contains(&program)
 }
 
 /// Whether a line calls a program that works on a cluster.
@@ -128,6 +132,11 @@ mod tests {
 
     #[test]
     fn the_tables_are_sorted() {
-        assert!(KNOWN.is_sorted() && WORDS.is_sorted());
+        assert!(FOREIGN.is_sorted() && WORDS.is_sorted());
+    }
+
+    #[test]
+    fn no_program_of_the_shell_is_listed_again() {
+        assert_eq!(FOREIGN.iter().find(|name| has_command(name)), None);
     }
 }

@@ -35,6 +35,24 @@ fn prompts_of_a_mac_substitutions_and_fences_with_tabs_are_read() {
 }
 
 #[test]
+fn what_the_shell_can_run_is_typed_without_a_prompt() {
+    let lines = ["sleep 5 &", "jobs", "basename /a/b", ". ./names.sh", "declare -a all", "uuidgen", "nmap web"];
+    for language in ["", "sh"] {
+        let page = format!("```{language}\n{}\n```\n", lines.join("\n"));
+        assert_eq!(Vec::from_iter(typed(&page).into_iter().map(|(_, text)| text)), lines);
+    }
+    let below_output = "```\nkubectl proxy &\nStarting to serve on 127.0.0.1:8001\njobs\n```\n";
+    assert_eq!(typed(below_output)[1], (4, "jobs".into()));
+}
+
+#[test]
+fn an_output_may_begin_with_the_name_of_a_program() {
+    for output in ["yes", "curl", "jobs      batch/v1   true   Job", ".  ..  pod.yaml", ". . .", "local-path"] {
+        assert_eq!(shown(&format!("```\nkubectl get all\n{output}\n```\n")), [Some(output.to_owned())]);
+    }
+}
+
+#[test]
 fn commands_end_where_a_shell_says_so() {
     let manifest = "kubectl apply -f - <<EOF\nkind: Pod\nEOF";
     let lines = "for i in 1 2; do\n  echo $i\ndone";

@@ -13,16 +13,6 @@ use wavetank_engine::objects::json;
 
 use super::project::{Project, watched};
 
-/// Programs that such a machine has besides Debian's own. Those that are not simulated say so.
-const PROGRAMS: &str = "\
-    ansible apparmor_parser argocd aws az brew calicoctl capsh cilium clear containerd crictl ctr docker \
-    docker-compose doctl dos2unix eksctl etcdctl etcdutl expect flux gcloud gedit git go helm hexdump htop \
-    ifconfig ip iptables istioctl java journalctl k k3d k3s k6 k9s kill killall kind kompose kubeadm kubectl \
-    kubectx kubelet kustomize linkerd lsof make minikube modprobe mongosh mount mvn mysql ncat nerdctl netcat nmap \
-    node npm oc perl pip pip3 podman popeye psql pstree python python3 redis-cli route rsync ruby scp service \
-    skaffold skopeo snap ssh ssh-copy-id ssh-keygen stern strace su swapoff swapon systemctl tcpdump terraform \
-    tilt tmux traceroute trivy unzip vagrant velero w wrk yum zip";
-
 /// Changes the namespace of the current context, as the program of this name does.
 const KUBENS: &str = r#"#!/bin/bash
 last=~/.kube/kubens
@@ -76,11 +66,11 @@ pub(super) fn shell(folder: &str) -> Start {
 
 /// Whether the machine has a program of this name.
 pub fn is_program(name: &str) -> bool {
-    PROGRAMS.split_whitespace().any(|it| it == name) || tools::find(name).is_some()
+    tools::OF_HOST.contains(&name) || tools::find(name).is_some()
 }
 
 pub(super) fn set_up(world: &World) -> Container {
-    let programs = PROGRAMS.split_whitespace().chain(tools::COMPUTER.iter().copied());
+    let programs = tools::OF_HOST.iter().chain(tools::COMPUTER).copied();
     // systemd's unit names the kubelet by its path.
     let folder = |name: &str| if name == "kubelet" { "/usr/bin" } else { "/usr/local/bin" };
     // Among the tools of containers, `service` is the server of an image. Here it is a front end of systemctl.
