@@ -6,7 +6,7 @@ use artifacts::charts;
 use artifacts::{Output, Place, Source, Written};
 use diagnostics::PathText;
 use figures::chart_request::{Picture, named_scenes};
-use script::{Options, Unwatched};
+use script::{MistakeKind, Mistakes, Options, Purpose, Unwatched};
 use serde_json::{Value, json};
 use simulation::measures;
 use sweep::seeds::{Seeds, SeedsError};
@@ -19,7 +19,7 @@ use super::error::{CommandError, CommandResult};
 use super::read_scheduler_file;
 use super::run::{CommonArgs, read_profile};
 use super::strict;
-use super::{figure, print, print_json, terminal, write_stderr};
+use super::{FAILED, FINE, figure, print, print_json, terminal, write_stderr};
 use simulation::assumptions::Assumptions;
 use simulation::number::counted;
 
@@ -71,6 +71,8 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
     request.description.has_finding_below |= args.figure.is_none();
     let mut materials = Vec::new();
     let mut assumptions = Assumptions::default();
+    let mut mistakes = Mistakes::default();
+    let mut failed_commands = Vec::new();
     for (name, options) in variants {
         let mut variant = Variant { name, runs: Vec::new() };
         let seeds =
@@ -89,10 +91,15 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
                     script.name
                 )));
             };
-            run.checks
-                .failed
-                .iter()
-                .for_each(|check| write_stderr(&format!("with {}: ✗ {}", variant.name, check.message)));
+            for check in &run.checks.failed {
+                write_stderr(&format!("with {}: ✗ {}", variant.name, check.message));
+            }
+            for mistake in run.list_mistakes(Purpose::Test) {
+                if mistake.kind == MistakeKind::FailedCommand && !failed_commands.contains(&mistake) {
+                    failed_commands.push(mistake);
+                }
+            }
+            mistakes.add_run(&run.steps);
             assumptions.extend(run.notices.assumptions.all().iter().cloned());
             let has_timeline = !session.world().setup().only_scheduler;
             if !has_timeline && args.figure.is_some() {
@@ -128,7 +135,10 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
     if !args.json {
         print(&written.files.iter().map(|path| format!("written  {}\n", path.to_text())).collect::<String>());
     }
-    Ok(args.common.strict.exit_code(terminal::report(&written), !assumptions.is_empty()))
+    let mistakes = [failed_commands, mistakes.list()].concat();
+    terminal::report_mistakes(&mistakes);
+    let code = if mistakes.is_empty() { FINE } else { FAILED };
+    Ok(args.common.strict.exit_code(terminal::report(&written).max(code), !assumptions.is_empty()))
 }
 
 /// Above its run in a chart, a bare number or `true` would say nothing.

@@ -28,7 +28,8 @@ Examples:
 
 Exit codes:
   0  all runs have finished, and all expectations held
-  1  an expectation failed in some run
+  1  in some run an expectation failed, or a command that the script does not check;
+     or a step of the script had no effect in any run
   2  the command or the script has an error, or output could not be written
   3  the simulator crashed in some run
   4  runs are missing

@@ -98,7 +98,7 @@ Examples:
 
 Exit codes:
   0  success
-  1  an expectation failed, a snapshot differs, or a verdict reaches the level of --fail-on
+  1  an expectation failed, a script has a mistake, a snapshot differs, or a verdict reaches the level of --fail-on
   2  the command or the script has an error, or output could not be written
   3  the simulator crashed, which is a bug in wavetank and not in your input
   4  runs of a sweep are missing
@@ -159,7 +159,7 @@ enum Command {
 
 /// Success.
 const FINE: u8 = 0;
-/// An expectation failed, or a snapshot differs.
+/// An expectation failed, a script has a mistake, or a snapshot differs.
 const FAILED: u8 = 1;
 /// The command or the script has an error, or some output could not be written.
 const ERROR: u8 = 2;

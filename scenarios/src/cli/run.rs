@@ -13,7 +13,7 @@ use diagnostics::{Hint, PathText};
 use figures::chart_request;
 use inputs::files::InputRecord;
 use script::limits::Limits;
-use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Run, Script, Unwatched};
+use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Purpose, Run, Script, Unwatched};
 use simulation::duration;
 use simulation::session::real_controllers::Supervisor;
 use simulation::session::{Nanos, Overrides};
@@ -239,6 +239,7 @@ pub(super) fn run(args: &RunArgs) -> CommandResult {
     let took = elapsed();
     terminal.clear();
     terminal::report_errors(&run);
+    terminal::report_mistakes(&run.list_mistakes(Purpose::Show));
     run.warnings.iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let interrupted = prepared.options.interrupt.signal().is_some();
     match (&run.session, run.transcript.text()) {
@@ -266,6 +267,7 @@ pub(super) fn quietly(script: &Path, profile: Option<String>) -> Result<(Option<
     let Prepared { script, options, place, drawings } = prepare(&args)?;
     let run = script::run(&script, &options, Box::new(Unwatched));
     terminal::report_errors(&run);
+    terminal::report_mistakes(&run.list_mistakes(Purpose::Show));
     for warning in &run.outline.missing_figures {
         write_stderr(&format!("warning: {warning}"));
     }
@@ -322,7 +324,7 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
         let question = drawings.suggest_question(run);
         print(&summary(run, took, &happened, question.as_deref(), files, elsewhere));
     }
-    let code = args.common.strict.judge_run(run);
+    let code = args.common.strict.exit_code(run.exit_code(), !run.notices.assumptions.is_empty());
     match terminal::report(&written) {
         _ if code == super::CRASHED => code,
         FINE => signal.map_or(code, signals::exit_code),

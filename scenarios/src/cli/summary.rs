@@ -84,7 +84,7 @@ pub(super) fn summary_json(run: &Run, took: Duration, happened: &[String], files
         "expectations": {"held": run.checks.passed, "failed": failed.collect::<Vec<_>>()},
         "errors": errors.collect::<Vec<_>>(),
         "warnings": run.warnings,
-        "no_effect": run.outline.no_effect,
+        "no_effect": run.steps.without_effect,
         "notices": run.notices,
         "commands": run.page.as_ref().map(PageRun::entries),
         "virtual_time": statistics.map(|all| all.virtual_end),

@@ -63,6 +63,7 @@ the largest pod), how long pods were pending (p50, p95, p99), time without pods,
 several seeds, the table shows averages, and percentiles over all runs together. runs.svg and runs.png show the first \
 seed of the first four configurations on one time axis. For a run with jobs, the table and comparison.svg also show \
 allocation and waits over time. A comparison cannot be resumed, and a failed expectation does not change its exit code.
+A mistake of the script does.
 
 Examples:
   wavetank sweep my-lab.rhai --seeds 1..200
@@ -74,7 +75,8 @@ Examples:
 
 Exit codes:
   0  all runs have finished, and all expectations held
-  1  an expectation failed in some run
+  1  in some run an expectation failed, or a command that the script does not check;
+     or a step of the script had no effect in any run
   2  the command or the script has an error, or results could not be written
   3  the simulator crashed in some run; the other runs are not affected
   4  runs are missing after --wait")]

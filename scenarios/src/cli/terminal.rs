@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use artifacts::Written;
 use indicatif::{ProgressBar, ProgressStyle};
 use inputs::render::{WithheldMessage, hide_credentials, take_withheld_messages};
-use script::{Run, Watcher};
+use script::{Mistake, Run, Watcher, describe_mistakes};
 use simulation::duration;
 use simulation::number::with_commas;
 use simulation::session::Nanos;
@@ -94,6 +94,12 @@ pub(super) fn report(written: &Written) -> u8 {
 pub(super) fn report_errors(run: &Run) {
     if !run.reports.is_empty() {
         CommandError::of_script(&run.reports, coloured(&io::stderr())).report();
+    }
+}
+
+pub(super) fn report_mistakes(mistakes: &[Mistake]) {
+    if !mistakes.is_empty() {
+        write_stderr(describe_mistakes("error: ", mistakes).trim_end());
     }
 }
 

@@ -1,6 +1,6 @@
 //! What the results file keeps of a run: one JSON object on one line.
 
-use script::{Figure, Measured};
+use script::{Figure, Measured, Steps};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use simulation::assumptions::Assumption;
@@ -31,6 +31,9 @@ pub struct Record {
     /// What the run relied on that is not simulated: those that its summary shows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub assumptions: Vec<Assumption>,
+    /// Only all runs together tell whether a step is without effect.
+    #[serde(default)]
+    pub steps: Steps,
 }
 
 /// How a run ended, from the best to the worst.
@@ -39,7 +42,9 @@ pub struct Record {
 pub enum Ending {
     /// All expectations held.
     Held,
-    /// These expectations did not.
+    /// All expectations held, but these commands failed, and the script did not check them.
+    Mistaken(Vec<String>),
+    /// These expectations did not hold.
     Failed(Vec<String>),
     /// An error in the script stopped it.
     Stopped(String),
@@ -68,7 +73,7 @@ impl Ending {
     pub fn word(&self) -> &'static str {
         match self {
             Ending::Held => "held",
-            Ending::Failed(_) => "failed",
+            Ending::Mistaken(_) | Ending::Failed(_) => "failed",
             Ending::Stopped(_) => "stopped",
             Ending::Crashed(_) => "crashed",
         }
@@ -78,9 +83,20 @@ impl Ending {
     pub fn exit_code(&self) -> u8 {
         match self {
             Ending::Held => 0,
-            Ending::Failed(_) => 1,
+            Ending::Mistaken(_) | Ending::Failed(_) => 1,
             Ending::Stopped(_) => 2,
             Ending::Crashed(_) => 3,
+        }
+    }
+
+    /// The heading of its messages.
+    pub fn describe(&self) -> &'static str {
+        match self {
+            Ending::Held => "all expectations held",
+            Ending::Mistaken(_) => "failed command",
+            Ending::Failed(_) => "failed expectation",
+            Ending::Stopped(_) => "stopped by an error",
+            Ending::Crashed(_) => "the simulator crashed",
         }
     }
 
@@ -88,7 +104,7 @@ impl Ending {
     pub fn messages(&self) -> &[String] {
         match self {
             Ending::Held => &[],
-            Ending::Failed(messages) => messages,
+            Ending::Mistaken(messages) | Ending::Failed(messages) => messages,
             Ending::Stopped(message) | Ending::Crashed(message) => std::slice::from_ref(message),
         }
     }
@@ -162,6 +178,7 @@ mod tests {
                 figures: vec![figure],
                 lines: Vec::new(),
                 assumptions: Vec::new(),
+                steps: Steps::default(),
             };
             let text = serde_json::to_string(&record).unwrap();
             assert!(!text.contains('\n'));

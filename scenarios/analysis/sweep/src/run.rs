@@ -1,7 +1,7 @@
 //! Runs one seed of one configuration, and keeps its figures.
 
 use inputs::files::UserFiles;
-use script::{Figure, Interrupt, Options, Report, Run, Script, Unwatched};
+use script::{Figure, Interrupt, Judgement, MistakeKind, Options, Purpose, Report, Run, Script, Steps, Unwatched};
 use simulation::measures;
 use simulation::session::Session;
 use wavetank_reports::account::allocation::{Allocation, MetricUnit};
@@ -50,19 +50,27 @@ fn empty(Task { configuration, seed, attempt }: Task, end: Ending) -> Record {
         figures: Vec::new(),
         lines: Vec::new(),
         assumptions: Vec::new(),
+        steps: Steps::default(),
     }
 }
 
 fn record(run: &Run, task: Task) -> Record {
-    if let Some(crash) = run.reports.iter().find_map(|report| report.crash.as_ref()) {
-        return empty(task, Ending::Crashed(crash.cause.clone()));
-    }
-    if let Some(report) = run.reports.first() {
-        return empty(task, Ending::Stopped(format!("{}   {}", report.message, report.place)));
-    }
-    let end = match run.checks.failed.is_empty() {
-        true => Ending::Held,
-        false => Ending::Failed(run.checks.failed.iter().map(|check| check.expected.clone()).collect()),
+    let end = match run.judge(Purpose::Test) {
+        Judgement::Crashed => {
+            let crash = run.reports.iter().find_map(|report| report.crash.as_ref()).expect("a crash has its report");
+            return empty(task, Ending::Crashed(crash.cause.clone()));
+        }
+        Judgement::Error => {
+            let report = &run.reports[0];
+            return empty(task, Ending::Stopped(format!("{}   {}", report.message, report.place)));
+        }
+        Judgement::Failed => Ending::Failed(run.checks.failed.iter().map(|check| check.expected.clone()).collect()),
+        Judgement::Mistaken(mistakes) => {
+            let commands = mistakes.iter().filter(|mistake| mistake.kind == MistakeKind::FailedCommand);
+            let commands = Vec::from_iter(commands.map(ToString::to_string));
+            if commands.is_empty() { Ending::Held } else { Ending::Mistaken(commands) }
+        }
+        Judgement::Passed => Ending::Held,
     };
     let mut figures: Vec<RunFigure> = Vec::new();
     for measured in &run.measured {
@@ -81,7 +89,7 @@ fn record(run: &Run, task: Task) -> Record {
     });
     let lines = lines::of(run.session.as_ref(), &run.measured, at);
     let assumptions = run.notices.assumptions.shown().cloned().collect();
-    Record { at, end, figures, lines, assumptions, ..empty(task, Ending::Held) }
+    Record { at, end, figures, lines, assumptions, steps: run.steps.clone(), ..empty(task, Ending::Held) }
 }
 
 /// The metrics of `sweep --compare`, the length of the run, and requests.

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use script::Figure;
+use script::{Figure, Mistake, Mistakes};
 use wavetank_engine::kernel::sort::SharedSort;
 
 use super::assumed::Assumed;
@@ -21,6 +21,8 @@ pub struct Table {
     /// The figures; the script's own come first.
     pub columns: Vec<Column>,
     pub assumed: Assumed,
+    /// The steps that have had no effect in any run.
+    pub without_effect: Vec<Mistake>,
 }
 
 pub struct Configuration {
@@ -91,13 +93,15 @@ impl Table {
         let mut runs: Vec<BTreeMap<u64, Loose>> = plan.configurations.iter().map(|_| BTreeMap::new()).collect();
         let mut bands: Vec<Bands> = plan.configurations.iter().map(|_| Bands::default()).collect();
         let mut assumed = Assumed::default();
+        let mut mistakes = Mistakes::default();
         results.each(|settings, record| {
             let Some(place) = places.get(settings).copied() else { return };
             if !plan.configurations[place].seeds.contains(&record.seed) {
                 return;
             }
             bands[place].add(&record.lines, record.at);
-            let Record { seed, end, figures, assumptions, .. } = record;
+            let Record { seed, end, figures, assumptions, steps, .. } = record;
+            mistakes.add_run(&steps);
             assumed.add((place, seed), assumptions);
             let figures = figures.iter().map(|figure| (names.number(figure), figure.value)).collect();
             runs[place].insert(seed, (end, figures));
@@ -121,6 +125,7 @@ impl Table {
             configurations: configurations.collect(),
             columns: order.iter().map(|number| names.columns[*number].clone()).collect(),
             assumed,
+            without_effect: mistakes.list(),
         })
     }
 

@@ -9,6 +9,7 @@ use simulation::interrupt::Interrupt;
 use simulation::project::ProjectFile;
 use simulation::session::{Overrides, Session};
 
+use super::effects::SharedSteps;
 use super::{Cluster, Error};
 
 /// Describes a [`Cluster`]. What it leaves open comes from `wavetank.toml`, if there is one.
@@ -67,6 +68,7 @@ impl ClusterBuilder {
             let reason = "`only: \"scheduler\"` is for `submit_jobs` in a script; this API needs an API server";
             return Err(Error::Start { reason: reason.to_owned() });
         }
-        Ok(Cluster { session, steps: Vec::new(), drains: Vec::new(), command_timeout: self.command_timeout })
+        let command_timeout = self.command_timeout;
+        Ok(Cluster { session, steps: Vec::new(), drains: Vec::new(), command_timeout, effects: SharedSteps::default() })
     }
 }

@@ -1,5 +1,6 @@
 //! The faults that a test can inject.
 
+use std::panic::Location;
 use std::time::Duration;
 
 use serde_json::Value;
@@ -9,6 +10,7 @@ use wavetank_engine::faults::DropWhen;
 use wavetank_engine::kernel::{self, Trouble};
 use wavetank_engine::registry;
 
+use super::effects::set_line;
 use super::{Cluster, Error};
 
 /// Injects faults into a [`Cluster`].
@@ -46,12 +48,22 @@ pub enum RegistryFault {
 
 impl Cluster {
     /// All faults, such as slow disks, packet loss and clock skew.
+    #[track_caller]
     pub fn session(&mut self) -> Faults<'_> {
+        set_line(&mut self.session, Some(Location::caller()));
         Faults { session: &mut self.session }
     }
 }
 
 impl Faults<'_> {
+    /// Lets the faults that follow on this value strike nothing, which otherwise [fails the test](Cluster#panics):
+    /// `cluster.session().may_have_no_effect().crash("node/worker-3", false)`.
+    #[must_use]
+    pub fn may_have_no_effect(self) -> Self {
+        set_line(self.session, None);
+        self
+    }
+
     /// Takes the power from a node or a zone, or stops a process: with SIGTERM if `gently`, else with SIGKILL.
     pub fn crash(&mut self, target: &str, gently: bool) -> Result<String, Error> {
         self.session.crash(target, gently).map_err(Error::of_argument(target))

@@ -3,6 +3,7 @@
 //! The package `wavetank` exports the same types, together with the whole program.
 
 mod builder;
+mod effects;
 mod error;
 mod faults;
 mod traffic;
@@ -26,6 +27,7 @@ pub use simulation::assumptions::Assumption;
 pub use wavetank_reports::account;
 
 pub use self::builder::ClusterBuilder;
+use self::effects::{SharedSteps, set_line};
 pub use self::error::Error;
 pub use self::faults::{Faults, RegistryFault, WatchBreaks};
 pub use self::traffic::{Requests, Traffic};
@@ -33,6 +35,10 @@ pub use self::traffic::{Requests, Traffic};
 /// A simulated cluster. Its time is virtual, and passes only in [`kubectl`](Self::kubectl), [`apply`](Self::apply),
 /// [`run_for`](Self::run_for) and [`wait_until`](Self::wait_until). The same calls and seed give the same results on
 /// every machine.
+///
+/// # Panics
+/// A test proves nothing if its fault strikes nothing, such as the crash of a node without pods. Dropping the last
+/// [`fork`](Self::fork) of the cluster then panics, and names the line. [`Faults::may_have_no_effect`] allows it.
 #[derive(Clone)]
 pub struct Cluster {
     session: Session,
@@ -40,6 +46,7 @@ pub struct Cluster {
     /// When commands began that evict the pods of a node.
     drains: Vec<Nanos>,
     command_timeout: Duration,
+    effects: SharedSteps,
 }
 
 impl Cluster {
@@ -109,16 +116,19 @@ impl Cluster {
     }
 
     /// Takes the power from `"node/worker-1"` or `"zone/a"`, or kills a process such as `"kube-scheduler"`.
+    #[track_caller]
     pub fn crash(&mut self, target: &str) -> Result<(), Error> {
         self.session().crash(target, false).map(drop)
     }
 
     /// Undoes a [`crash`](Self::crash).
+    #[track_caller]
     pub fn restart(&mut self, target: &str) -> Result<(), Error> {
         self.session().restart(target).map(drop)
     }
 
     /// Cuts the links between two nodes or processes, such as `"worker-1"` and `"kube-apiserver"`.
+    #[track_caller]
     pub fn partition(&mut self, one: &str, other: &str) -> Result<(), Error> {
         self.session().cut(&[one], &[other], true).map(drop)
     }
@@ -176,6 +186,7 @@ impl Cluster {
     }
 
     fn finish(&mut self, process: ProcessId, command: String) -> Result<String, Error> {
+        set_line(&mut self.session, None);
         let exit = self.wait_for(process);
         self.session.take_output();
         match exit {

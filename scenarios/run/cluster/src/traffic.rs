@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use simulation::spec;
 
+use super::effects::set_line;
 use super::{Cluster, Error};
 
 /// A stream of requests. It is valid in the cluster that has started it, and in later forks of that cluster.
@@ -35,6 +36,8 @@ impl Cluster {
     /// Takes the options of a script's `traffic(…)`, such as `json!({"rps": 50, "port": 8080, "retries": 1})`.
     pub fn start_traffic_with(&mut self, service: &str, options: &Value) -> Result<Traffic, Error> {
         let spec = spec::traffic::traffic(options, self.session.folder()).map_err(Error::of_argument(service))?;
+        // Whether the test reads the results is not known, so its traffic is not judged.
+        set_line(&mut self.session, None);
         self.session.start_traffic(service, spec).map(Traffic).map_err(Error::of_argument(service))
     }
 

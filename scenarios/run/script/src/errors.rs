@@ -65,7 +65,7 @@ impl From<TargetError> for Problem {
 }
 
 /// A place in a script.
-#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Place {
     /// The file, relative to the script's folder.
     pub file: String,

@@ -7,6 +7,7 @@
 //! The map, from the top. No modules use each other in a circle:
 //!
 //! * [`console`] – a run that goes on at an interactive terminal.
+//! * `passing` – whether a run has passed.
 //! * `running` – a run from the text to its results; [`reference`] – the script reference as Markdown.
 //! * `plans` – what a script has planned for the time after its end, in a cluster that is served.
 //! * [`functions`] – what a script may call, a file per subject; the reference is written from the same tables.
@@ -21,7 +22,7 @@
 //!   * [`page`] – a Markdown page; `chaos` – random faults.
 //!   * `evidence` – the values that have decided a condition.
 //!   * `experiment` – the steps of a run that leaves some out.
-//!   * `effects` – what the script has asked for in vain.
+//!   * `effects` – what the script has asked for in vain; `mistakes` – the same as results, also of several runs.
 //!   * [`notices`] – the simulator's own remarks; `typed`, `measured` – the commands and figures of a run.
 //! * `options`, `settings`, [`limits`] with `strings`, [`interrupt`] – how to run a script, and when to stop it.
 //! * [`project`] – the settings that it has from `wavetank.toml`.
@@ -54,6 +55,7 @@ pub mod limits;
 mod lists;
 mod map_keys;
 mod measured;
+mod mistakes;
 mod names;
 pub mod notices;
 pub mod object;
@@ -61,6 +63,7 @@ mod options;
 pub mod outline;
 pub mod page;
 mod parsed;
+mod passing;
 mod plans;
 mod polling;
 pub mod project;
@@ -80,17 +83,18 @@ mod values;
 pub mod words;
 mod work;
 
-pub use effects::NoEffect;
 pub use errors::{Place, Problem, Report};
 pub use host::{Chart, Checks, FailedCheck};
 pub use interrupt::Interrupt;
 pub use limits::Limits;
 pub use measured::{Figure, Measured};
+pub use mistakes::{Mistake, MistakeKind, Mistakes, Steps, describe_mistakes};
 pub use notices::{Notices, SAVED};
 pub use options::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Unwatched, Watcher};
 pub use page::Checkpoints;
 pub use page::PageRun;
 pub use parsed::Parsed;
+pub use passing::{Judgement, Purpose};
 pub use plans::{Acted, Plans};
 pub use running::{Run, run, run_experiment, run_keeping_plans, run_with};
 pub use script::{Script, is_page};

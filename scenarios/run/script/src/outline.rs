@@ -8,8 +8,6 @@ use page::Generated;
 use simulation::session::Nanos;
 use wavetank_reports::canvas::Scene;
 
-use crate::effects::NoEffect;
-
 #[derive(Clone, Debug, Default)]
 pub struct Outline {
     pub parts: Vec<Part>,
@@ -21,8 +19,6 @@ pub struct Outline {
     pub generated: Generated,
     /// The revision of etcd up to which `generated` has the values of objects.
     pub recorded_revision: u64,
-    /// What it has asked for in vain. The run's warnings have the same as text.
-    pub no_effect: Vec<NoEffect>,
     /// The commands that the condition of a wait has run, by their indexes in the run's commands.
     pub attempts: BTreeMap<usize, Attempted>,
     /// The indexes of the commands that were called with `store_output: false`.

@@ -43,7 +43,7 @@ pub(super) fn poll(call: &Call<'_>, condition: &FnPtr, deadline: Nanos, lists: E
         let is_late = !std::mem::take(&mut is_first) && host.now() >= deadline;
         let goes_on = result.as_ref().is_ok_and(|polled| !polled.holds) && !is_late;
         if result.as_ref().is_ok_and(|polled| polled.holds) {
-            host.warn_of_excused_failures();
+            host.check_excused_failures();
         }
         attempts += u64::from(host.end_attempt(!goes_on)?);
         last = result?;

@@ -25,6 +25,7 @@ use crate::imports::{self, Imports};
 use crate::interrupt::{self, Interrupt};
 use crate::limits::Variables;
 use crate::measured::Measured;
+use crate::mistakes::Steps;
 use crate::names::Names;
 use crate::notices::Notices;
 use crate::object::Object;
@@ -50,6 +51,8 @@ pub struct Run {
     pub commands: Vec<Typed>,
     /// Errors that stopped the script or kept it from starting.
     pub reports: Vec<Report>,
+    /// The lines that have run, and those that had no effect.
+    pub steps: Steps,
     /// Warnings for the script's author.
     pub warnings: Vec<String>,
     /// Failed commands, assumptions, skipped actions: for the summary.
@@ -72,17 +75,6 @@ pub struct Run {
 }
 
 impl Run {
-    /// The program's exit code: 0 all is well, 1 an expectation failed, 2 the script has an error, 3 the simulator
-    /// has crashed.
-    pub fn exit_code(&self) -> u8 {
-        match (self.reports.is_empty(), self.checks.failed.is_empty()) {
-            (false, _) if self.crash().is_some() => panics::EXIT_CODE,
-            (false, _) => 2,
-            (true, false) => 1,
-            (true, true) => 0,
-        }
-    }
-
     /// The report of the panic that has ended the run, if one has. The session may then be in the middle of an event.
     pub fn crash(&self) -> Option<&Report> {
         self.reports.iter().find(|report| report.is_crash())
@@ -432,7 +424,7 @@ fn watch_variables(engine: &mut Engine, variables: Arc<Variables>) {
 fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
     let mut host = borrow(host);
     for mistake in host.fields.take_mistakes() {
-        host.effects.warn(mistake.place, mistake.problem);
+        host.effects.add(mistake.place, mistake.problem);
     }
     host.leave_fork();
     host.conclude_generated();
@@ -453,13 +445,12 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
         warnings.extend(unread.map(|(key, _)| format!("the script never read the setting `{key}`")));
     }
     warnings.extend(host.session.as_ref().and_then(Session::trace_gap));
+    host.conclude_failed_commands();
     let notices = std::mem::take(&mut host.noticing.notices);
     if !reports.is_empty() {
         warnings.clear();
     }
-    // Keep the warnings about actions without effect even after an error, because they often explain the error.
-    host.outline.no_effect = host.take_effects();
-    warnings.extend(host.outline.no_effect.iter().map(ToString::to_string));
+    let steps = host.take_steps();
     // Clear the interrupt: it was meant for the script, and the caller may still let time pass in the session.
     host.session.iter_mut().for_each(|session| session.set_interrupt(Interrupt::default()));
     let commands = std::mem::take(&mut host.typed).finish(host.session.as_mut());
@@ -474,6 +465,7 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
         session: host.session.take(),
         checks: std::mem::take(&mut host.checks),
         reports,
+        steps,
         warnings,
         notices,
         forks: host.take_forks(),

@@ -305,7 +305,7 @@ pub(super) fn conclude(host: &mut Host) {
             if held && standing.since == now && !host.goes_on {
                 let problem = Problem::new(format!("`{}` watched for no time", standing.sort.function()));
                 let hint = "it covers only what follows, so state it before the action and let time pass";
-                host.effects.warn(standing.place.clone(), problem.hint(hint));
+                host.effects.add(standing.place.clone(), problem.hint(hint));
             }
             // A transcript that is full stays as it is.
             let _ = host.decide(&standing, held, &remark);

@@ -332,7 +332,8 @@ fn chapter(
     }
     let failed =
         run.checks.failed.iter().map(|check| review::line("failed", &format!("{}: {}", check.place, check.message)));
-    Ok(Made { chapter, attempt, exit_code: run.exit_code(), failed: failed.collect() })
+    let mistakes = run.steps.without_effect.iter().map(|mistake| review::line("failed", &mistake.to_string()));
+    Ok(Made { chapter, attempt, exit_code: run.exit_code(), failed: failed.chain(mistakes).collect() })
 }
 
 /// The timeline of a run in both themes, and the resilience chart of a run with faults.

@@ -44,7 +44,7 @@ Examples:
 Exit codes:
   0  all tests passed
   1  an expectation failed, a snapshot differs or is missing, or a snapshot has no script;
-     with --strict also: a step of a script had no effect
+     or a script has a mistake, such as a fault that struck nothing
   2  the command or a script has an error, a test timed out, or no test was selected
   3  the simulator crashed in a test; the other tests are not affected
   5  with --strict: a test relied on something that is not simulated")]

@@ -41,7 +41,6 @@ impl Console {
             details.push_str(if self.is_coloured { &failure.coloured } else { &failure.text });
         }
         details.extend(outcome.failed_command_lines());
-        details.extend(outcome.warning_lines());
 
         let seconds = outcome.took.as_secs_f64();
         self.say(&format!("{word} {} ({seconds:.2} s){stable}\n{}", outcome.path.to_text(), indented(&details)));

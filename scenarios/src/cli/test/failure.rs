@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use artifacts::snapshot::{self, Difference};
-use script::{FailedCheck, Interrupt, Place, Run};
+use script::{FailedCheck, Interrupt, Mistake, Place, Purpose, Run, describe_mistakes};
 use simulation::duration;
 
 use super::parallel::TIMED_OUT;
@@ -28,7 +28,7 @@ pub(super) struct Failure {
 pub(super) enum Kind {
     /// A strict test would have passed, but has made assumptions.
     Assumed,
-    /// An expectation failed, or the snapshot differs or is missing.
+    /// An expectation failed, the script has a mistake, or the snapshot differs or is missing.
     Failed,
     /// The script or its snapshot's file has an error, or the test timed out.
     Error,
@@ -72,7 +72,12 @@ impl Failure {
         }
     }
 
-    /// `None` if the script ran to its end and met every expectation; only then may its snapshot be written.
+    pub fn of_mistakes(mistakes: &[Mistake]) -> Failure {
+        let place = mistakes.first().map(|mistake| Box::new(mistake.place.clone()));
+        Failure { place, ..Failure::new(Kind::Failed, describe_mistakes("✗ ", mistakes)) }
+    }
+
+    /// `None` if the script ran to its end and met every expectation.
     pub fn of_run(run: &Run, interrupt: &Interrupt, timeout: Option<Duration>) -> Option<Failure> {
         let expectations: String = run.checks.failed.iter().map(expectation_line).collect();
         let mut failure = match early_end(run, interrupt, timeout) {
@@ -92,6 +97,7 @@ impl Failure {
             // An error or a timeout may have nothing to do with the cluster.
             let heading = if run.checks.failed.is_empty() { "in this run" } else { "likely cause" };
             snapshot::causes(run).iter().for_each(|cause| failure.append(&format!("{heading}: {cause}\n")));
+            failure.append(&describe_mistakes("✗ ", &run.list_mistakes(Purpose::Test)));
         }
         Some(failure)
     }

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use script::NoEffect;
+use script::Mistakes;
 use simulation::assumptions::Assumptions;
 
 use super::args::TestArgs;
-use super::failure::Kind;
+use super::failure::{Failure, Kind};
 use super::outcome::Seeds;
 use super::plan::Test;
 use super::trial::Trial;
@@ -17,8 +17,7 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
     let mut seeds = Seeds::default();
     let mut took = Duration::ZERO;
     let mut assumptions = Assumptions::default();
-    let mut no_effect = Vec::<NoEffect>::new();
-    let mut idle_step = None;
+    let mut mistakes = Mistakes::default();
     let mut worst: Option<(u64, Trial)> = None;
 
     for &seed in &test.seeds {
@@ -30,9 +29,8 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
         }
         took += trial.outcome.took;
         assumptions.extend(trial.outcome.assumptions.all().iter().cloned());
-        if idle_step.is_none() {
-            idle_step = trial.outcome.idle_step;
-            no_effect.clone_from(&trial.outcome.no_effect);
+        if kind(&trial).is_none_or(|kind| !kind.is_error()) {
+            mistakes.add_run(&trial.outcome.steps);
         }
         if worst.as_ref().is_none_or(|(_, worst)| kind(&trial) > kind(worst)) {
             worst = Some((seed, trial));
@@ -40,6 +38,13 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
     }
 
     let (seed, mut trial) = worst?;
+    let mistakes = mistakes.list();
+    // The failure of a run that has stopped, or has missed an expectation, names its own mistakes.
+    if !mistakes.is_empty() && (trial.outcome.result.is_ok() || trial.change.is_some()) {
+        seeds = Seeds { passed: Vec::new(), failed: test.seeds.clone() };
+        trial.outcome.result = Err(Failure::of_mistakes(&mistakes));
+        trial.change = None;
+    }
     if let Err(failure) = &mut trial.outcome.result {
         let verdict = verdict(&seeds);
         failure.prepend(&format!(
@@ -52,8 +57,7 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
     trial.change = trial.change.filter(|_| seeds.passed.is_empty());
     trial.outcome.took = took;
     trial.outcome.assumptions = assumptions;
-    trial.outcome.no_effect = no_effect;
-    trial.outcome.idle_step = idle_step;
+    trial.outcome.steps.without_effect = mistakes;
     trial.outcome.seeds = Some(seeds);
     Some(trial)
 }

@@ -12,7 +12,7 @@ use super::failure::Kind;
 use super::outcome::Outcome;
 use crate::cli::strict;
 
-/// An error for a failure, and warnings for the failed commands and for what had no effect.
+/// An error for a failure, and a warning for the failed commands of a lesson.
 pub(super) fn annotations(outcome: &Outcome) -> String {
     let mut lines = String::new();
     if let Some(failure) = outcome.failure() {
@@ -22,12 +22,9 @@ pub(super) fn annotations(outcome: &Outcome) -> String {
         }
         lines.push_str(&annotation("error", &outcome.path, failure.place.as_deref(), &message));
     }
-    if let Some(first) = outcome.failed_commands.first() {
-        let message = outcome.failed_command_lines().concat();
-        lines.push_str(&annotation("warning", &outcome.path, Some(&first.place), &message));
-    }
-    for warning in &outcome.no_effect {
-        lines.push_str(&annotation("warning", &outcome.path, Some(&warning.place), &warning.to_string()));
+    let failed = outcome.failed_command_lines().concat();
+    if let Some(first) = outcome.failed_commands.first().filter(|_| !failed.is_empty()) {
+        lines.push_str(&annotation("warning", &outcome.path, Some(&first.place), &failed));
     }
     lines
 }

@@ -31,7 +31,7 @@ fn entry(outcome: &Outcome) -> Value {
         "message": outcome.failure().map(|failure| &failure.text),
         "assumptions": outcome.assumptions,
         "failed_commands": outcome.failed_commands,
-        "no_effect": outcome.no_effect,
+        "no_effect": outcome.steps.without_effect,
         "seeds": seeds.map(|seeds| json!({"passed": seeds.passed, "failed": seeds.failed, "flaky": outcome.is_flaky()})),
         "run": outcome.run_folder.as_ref().map(|folder| folder.to_text()),
     })

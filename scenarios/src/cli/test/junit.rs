@@ -34,7 +34,6 @@ pub(super) fn report(outcomes: &[Outcome], took: Duration) -> Result<String, Com
 
         let mut notices = strict::lines("assumed: ", &outcome.assumptions);
         notices.extend(outcome.failed_command_lines());
-        notices.extend(outcome.warning_lines());
         if !notices.is_empty() {
             case.set_system_out(plain(&notices));
         }

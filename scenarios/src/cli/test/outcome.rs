@@ -4,12 +4,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use script::notices::FailedCommand;
-use script::{NoEffect, Notices};
+use script::{Notices, Steps};
 use simulation::assumptions::Assumptions;
 
 use super::failure::Failure;
 use crate::cli::FINE;
-use crate::cli::strict::IdleStep;
 
 #[derive(Debug)]
 pub(super) struct Outcome {
@@ -20,9 +19,7 @@ pub(super) struct Outcome {
     pub assumptions: Assumptions,
     /// Those whose failure the script does not check.
     pub failed_commands: Vec<FailedCommand>,
-    pub no_effect: Vec<NoEffect>,
-    /// Why a strict test fails, apart from its assumptions.
-    pub idle_step: Option<IdleStep>,
+    pub steps: Steps,
     /// `None` if it ran once, with its usual seed.
     pub seeds: Option<Seeds>,
     /// Where the files of the failed run are.
@@ -53,8 +50,7 @@ impl Outcome {
             result,
             assumptions: Assumptions::default(),
             failed_commands: Vec::new(),
-            no_effect: Vec::new(),
-            idle_step: None,
+            steps: Steps::default(),
             seeds: None,
             run_folder: None,
         }
@@ -68,12 +64,12 @@ impl Outcome {
         self.seeds.as_ref().is_some_and(|seeds| !seeds.passed.is_empty() && !seeds.failed.is_empty())
     }
 
-    pub fn warning_lines(&self) -> impl Iterator<Item = String> {
-        self.no_effect.iter().map(|warning| format!("warning: {warning}\n"))
-    }
-
-    /// The failed commands as `wavetank run` words them; of many, the first ones and then the number of the others.
+    /// The failed commands of a lesson as `wavetank run` words them; of many, the first ones and then the number of the
+    /// others. Those of a script are in its failure.
     pub fn failed_command_lines(&self) -> Vec<String> {
+        if !script::is_page(&self.path.to_string_lossy()) {
+            return Vec::new();
+        }
         let is_kept = matches!(self.result, Ok(Verdict::Updated));
         let heading = if is_kept { "kept a failed command" } else { "failed command" };
         let notices = Notices { failed: self.failed_commands.clone(), ..Notices::default() };

@@ -2,7 +2,7 @@
 
 use diagnostics::PathText;
 use rayon::ThreadPool;
-use script::Interrupt;
+use script::{Interrupt, Judgement, Purpose};
 
 use super::args::TestArgs;
 use super::console::Console;
@@ -80,7 +80,8 @@ impl<'a> Suite<'a> {
         }
         if let Some((script, run)) = failed_run {
             run_files::keep(&script, &test.options, &run, &mut outcome, self.console);
-            let can_stop = !script.is_page() && run.exit_code() != 0 && run.crash().is_none();
+            let can_stop =
+                !script.is_page() && matches!(run.judge(Purpose::Test), Judgement::Failed | Judgement::Error);
             if can_stop
                 && let Some(session) = &run.session
                 && let Err(failure) = &mut outcome.result
@@ -102,16 +103,10 @@ impl<'a> Suite<'a> {
             _ => {}
         }
 
-        if test.is_strict && outcome.result.is_ok() {
+        if test.is_strict && outcome.result.is_ok() && !outcome.assumptions.is_empty() {
             let source =
                 if self.args.common.strict.strict { "--strict is given" } else { "wavetank.toml sets `strict`" };
-            if let Some(why) = outcome.idle_step {
-                let place = outcome.no_effect.first().map(|warning| Box::new(warning.place.clone()));
-                let text = why.diagnostic(source).to_string();
-                outcome.result = Err(Failure { place, ..Failure::new(Kind::Failed, text) });
-            } else if !outcome.assumptions.is_empty() {
-                outcome.result = Err(Failure::new(Kind::Assumed, format!("{STRICT}, and {source}")));
-            }
+            outcome.result = Err(Failure::new(Kind::Assumed, format!("{STRICT}, and {source}")));
         }
         self.add(outcome);
     }

@@ -6,7 +6,7 @@ use artifacts::snapshot::{self, Snapshot, Stored};
 use diagnostics::PathText;
 use script::outline::Item;
 use script::page::HOLDS_BEFORE;
-use script::{Checkpoints, NoEffect, Options, PageRun, Place, Problem, Run, Script};
+use script::{Checkpoints, Judgement, Mistake, MistakeKind, Options, PageRun, Place, Problem, Purpose, Run, Script};
 use simulation::session::trials::TrialTargets;
 use verdict::text::names;
 use wavetank_reports::account::Workload;
@@ -19,7 +19,6 @@ use super::parallel::Stop;
 use super::plan::Test;
 use crate::cli::page::{inline_outputs, write_outputs};
 use crate::cli::run::clock;
-use crate::cli::strict::describe_idle_step;
 
 pub(super) struct Trial {
     pub outcome: Outcome,
@@ -76,7 +75,7 @@ fn checks_nothing(run: &Run) -> bool {
     let has_only_marks = run.outline.parts.iter().all(|part| matches!(part.item, Item::Mark(_)));
     let has_workloads =
         || run.session.as_ref().is_some_and(|session| !TrialTargets::of(session).list_workloads().is_empty());
-    run.exit_code() == 0 && run.checks.passed == 0 && has_only_marks && !has_workloads()
+    run.judge(Purpose::Test) == Judgement::Passed && run.checks.passed == 0 && has_only_marks && !has_workloads()
 }
 
 /// Fills a trial.
@@ -100,10 +99,9 @@ impl Check<'_> {
         if !self.script.is_page() && checks_nothing(&run) {
             let place = Place { file: self.script.name.clone(), line: 0, column: 0 };
             let problem = Problem::new("the script has no expectation, and does nothing that a snapshot records");
-            run.outline.no_effect.push(NoEffect::new(place, problem));
+            run.steps.without_effect.push(Mistake::new(place, problem));
         }
-        self.trial.outcome.no_effect.clone_from(&run.outline.no_effect);
-        self.trial.outcome.idle_step = describe_idle_step(&run);
+        self.trial.outcome.steps.clone_from(&run.steps);
         self.trial.outcome.assumptions.clone_from(&run.notices.assumptions);
         // The comparison of a page reports the failed commands that it does not show.
         if !self.script.is_page() || self.update || run.exit_code() != 0 {
@@ -115,6 +113,13 @@ impl Check<'_> {
         }
 
         let run = self.healthy(run)?;
+        if let Judgement::Mistaken(mistakes) = run.judge(Purpose::Test) {
+            // With several seeds, a step needs an effect with only one of them.
+            let is_certain = |mistake: &Mistake| self.test.seeds.is_empty() || mistake.kind != MistakeKind::NoEffect;
+            if mistakes.iter().any(is_certain) {
+                return self.fail(run, Failure::of_mistakes(&mistakes));
+            }
+        }
         if self.script.is_page() { self.compare_page(run) } else { self.compare_snapshot(run, stored) }
     }
 

@@ -89,7 +89,7 @@ pub fn summaries(table: &Table) -> Vec<Summary> {
 pub fn held(table: &Table) -> Option<Summary> {
     let spread =
         |one: &Configuration| share(one.runs.iter().filter(|run| run.end == Ending::Held).count(), one.runs.len());
-    table.runs().any(|(_, run)| matches!(run.end, Ending::Failed(_))).then(|| Summary {
+    table.runs().any(|(_, run)| matches!(run.end, Ending::Mistaken(_) | Ending::Failed(_))).then(|| Summary {
         name: "runs without a failure".to_owned(),
         unit: String::new(),
         higher_is_better: Some(true),

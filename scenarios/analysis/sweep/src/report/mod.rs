@@ -82,12 +82,13 @@ impl Report {
         Ok(Report { header, loosest, summaries, table })
     }
 
-    /// The exit code: that of the worst run, or a higher one if runs are missing.
+    /// The exit code: that of the worst run, at least 1 for a step without effect, or a higher one if runs are missing.
     pub fn exit_code(&self) -> u8 {
-        match self.table.configurations.iter().all(|one| one.missing.is_empty()) {
-            true => self.table.runs().map(|(_, run)| run.end.exit_code()).max().unwrap_or(0),
-            false => INCOMPLETE,
+        if self.table.configurations.iter().any(|one| !one.missing.is_empty()) {
+            return INCOMPLETE;
         }
+        let worst = self.table.runs().map(|(_, run)| run.end.exit_code()).max().unwrap_or(0);
+        worst.max(u8::from(!self.table.without_effect.is_empty()))
     }
 
     /// Writes all files, and returns warnings about letters that the bitmaps lack. The error, a sentence, means that
@@ -133,6 +134,7 @@ impl Report {
             "script": self.header.script, "version": self.header.version, "sha256": self.header.sha256,
             "arguments": self.header.arguments, "configurations": configurations.collect::<Vec<_>>(),
             "figures": self.summaries, "least_certain": self.loosest, "assumptions": self.table.assumed.json(),
+            "no_effect": self.table.without_effect,
         });
         serde_json::to_vec_pretty(&all)
             .map(|mut text| {

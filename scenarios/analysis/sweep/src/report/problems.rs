@@ -19,18 +19,18 @@ type Places = BTreeMap<usize, Vec<u64>>;
 
 /// Each message once, the worst first, with the seeds and a command that repeats the first run.
 pub fn problems(report: &Report) -> String {
-    let mut found: BTreeMap<(Reverse<u8>, &str), Places> = BTreeMap::new();
+    let mut found: BTreeMap<(Reverse<u8>, &str, &str), Places> = BTreeMap::new();
     for (number, configuration) in report.table.configurations.iter().enumerate() {
         for run in &configuration.runs {
             for message in run.end.messages() {
-                let places = found.entry((Reverse(run.end.exit_code()), message)).or_default();
+                let places = found.entry((Reverse(run.end.exit_code()), run.end.describe(), message)).or_default();
                 places.entry(number).or_default().push(run.seed);
             }
         }
     }
     let mut out = String::new();
-    for ((Reverse(code), message), places) in found.iter().take(MESSAGES) {
-        out += &format!("{}: {message}\n", what_happened(*code));
+    for ((_, heading, message), places) in found.iter().take(MESSAGES) {
+        out += &format!("{heading}: {message}\n");
         for (number, seeds) in places.iter().take(PLACES) {
             let label = report.table.label(&report.table.configurations[*number]);
             let label = if label.is_empty() { label } else { format!("{label}, ") };
@@ -51,14 +51,6 @@ pub fn problems(report: &Report) -> String {
         out += &format!("… and {} more in runs.csv\n", found.len() - MESSAGES);
     }
     out
-}
-
-fn what_happened(exit_code: u8) -> &'static str {
-    match exit_code {
-        3 => "the simulator crashed",
-        2 => "stopped by an error",
-        _ => "failed expectation",
-    }
 }
 
 /// The worst run for each figure that is a number.

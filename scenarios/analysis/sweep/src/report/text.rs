@@ -32,6 +32,7 @@ pub fn text(report: &Report) -> String {
         precision(report) + left_out(report),
         assumed(report),
         problems(report),
+        script::describe_mistakes("no effect in any run: ", &report.table.without_effect),
         worst(report),
     ];
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
@@ -39,16 +40,26 @@ pub fn text(report: &Report) -> String {
 
 fn heading(report: &Report) -> String {
     let table = &report.table;
-    let count = |code: u8| table.runs().filter(|(_, run)| run.end.exit_code() == code).count();
     let script = &report.header.script;
     let runs = counted(table.runs().count(), "run");
     let mut out = match table.configurations.len() {
         1 => format!("{script}: {runs}"),
         configurations => format!("{script}: {runs} of {configurations} configurations"),
     };
-    for (code, what) in [(1, "with a failed expectation"), (2, "stopped by an error"), (3, "crashed")] {
-        if count(code) > 0 {
-            out += &format!(", {} {what}", count(code));
+    let mut counts =
+        [("with a failed expectation", 0), ("with a failed command", 0), ("stopped by an error", 0), ("crashed", 0)];
+    for (_, run) in table.runs() {
+        match run.end {
+            Ending::Held => {}
+            Ending::Failed(_) => counts[0].1 += 1,
+            Ending::Mistaken(_) => counts[1].1 += 1,
+            Ending::Stopped(_) => counts[2].1 += 1,
+            Ending::Crashed(_) => counts[3].1 += 1,
+        }
+    }
+    for (what, count) in counts {
+        if count > 0 {
+            out += &format!(", {count} {what}");
         }
     }
     out + "\n"

@@ -156,7 +156,7 @@ const TEST: &[Key] = &[
         "runs each test with these seeds, like `--seeds`. This key does not apply when you use `--seed`, `--update` or \
          `--review`",
     ),
-    key("strict", "true", "fails a test with an assumption or with a step that had no effect, like `--strict`"),
+    key("strict", "true", "fails a test with an assumption, like `--strict`"),
 ];
 
 const WORKLOADS: &[Key] = &[

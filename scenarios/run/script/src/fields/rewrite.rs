@@ -15,6 +15,7 @@ use super::assignment::{ASSIGNMENT, Assignment};
 use super::chain::{self, Link, is_in_scope};
 use super::comparison::Comparison;
 use crate::effects::freshness::list_uses;
+use crate::effects::results::ResultUse;
 use crate::errors::Problem;
 use crate::evidence::code::write_code;
 use crate::reading::calls::COMPARISONS;
@@ -31,6 +32,9 @@ pub(crate) const JUNCTION: &str = "(junction)";
 pub(crate) const NEGATION: &str = "(negation)";
 /// Its input is a chain that goes on after `.stdout`, and its state is an [`OutputUse`].
 pub(crate) const OUTPUT_USE: &str = "(output)";
+/// Its first input is a value whose `code` or `stderr` is about to be read, and its state is a [`ResultUse`]. It
+/// evaluates to its second input if it has one, and otherwise to the first.
+pub(crate) const RESULT_USE: &str = "(result)";
 /// Its input is the expression of a statement.
 pub(crate) const STATEMENT: &str = "(statement)";
 /// Stands before a statement at the top level. Its state is the [`Uses`](crate::effects::freshness::Uses) of that.
@@ -247,7 +251,8 @@ impl Rewriter {
             _ => None,
         };
 
-        let mut links = Vec::new();
+        let mut links: Vec<Link> = Vec::new();
+        let mut result_in_variable = None;
         for mut link in all {
             self.rewrite(&mut link.content);
             link.is_optional |= spot(link.position).is_some_and(|spot| self.optional_indexes.contains(&spot));
@@ -255,9 +260,24 @@ impl Rewriter {
             {
                 root = hook_read(root, std::mem::take(&mut links), &Purpose::Other, code.clone());
             }
+            if let Some(Expr::StringConstant(key, _)) = link.to_key()
+                && let Some(usage) = ResultUse::of_field(&key)
+            {
+                // The rest of the chain may change a variable, so that chain stays whole, and its start runs twice.
+                if is_in_scope(&root) && links.iter().all(|link| link.to_key().is_some()) {
+                    result_in_variable = Some((chain::join(root.clone(), links.clone()), usage));
+                } else {
+                    link.is_optional |= links.iter().any(|link| link.is_optional);
+                    let owner = hook_read(root, std::mem::take(&mut links), &Purpose::Other, code.clone());
+                    root = make_hook(RESULT_USE, vec![owner], Dynamic::from(usage), position);
+                }
+            }
             links.push(link);
         }
-        let chain = hook_read(root, links, purpose, code.clone());
+        let mut chain = hook_read(root, links, purpose, code.clone());
+        if let Some((owner, usage)) = result_in_variable {
+            chain = make_hook(RESULT_USE, vec![owner, chain], Dynamic::from(usage), position);
+        }
         if !uses_output {
             return chain;
         }

@@ -9,6 +9,7 @@ use simulation::transcript::Kind;
 use super::{Call, Chapter, Function, Handle, Receiver, Returns};
 use crate::convert::to_json;
 use crate::drive::{pass_until_exit, poll};
+use crate::effects::results::{ResultId, ResultUse};
 use crate::errors::{Fallible, Problem};
 use crate::host::{FaultHandle, Shared, borrow, standstill};
 use crate::notices::failed::INTERRUPTED;
@@ -25,11 +26,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
             A [snapshot](snapshots.md#commands) stores the output, unless the last argument is \
             `#{ store_output: false }`. `apply`, `kubectl_for`, `start`, `shell`, `etcdctl`, `etcdctl_for`, `etcdutl` \
             and `curl` take this option too.\n\n\
-            A failed command does not stop the script. wavetank marks the command in the transcript and lists it at \
-            the end of the run, unless the script expects the failure. A failure is expected in two cases:\n\n\
+            A failed command does not stop the script. Unless the script expects the failure, `wavetank run` lists it \
+            at the end, and `test`, `sweep` and `explore` fail. A failure is expected in three cases:\n\n\
             * The script reads `code` or `stderr` of the result, as in `expect(kubectl(\"get pod old\").code == 1, \
             \"it is gone\")`.\n\
-            * The script has broken something that the command needs, such as the API server.",
+            * The script has broken something that the command needs, such as the API server.\n\
+            * The line ends with the comment `// may have no effect`.",
         example: "let answer = kubectl(\"get deployment web\");\nexpect(answer.code == 0, \"the API server answers\");",
         receiver: Receiver::Cluster,
         arity: 1..=2,
@@ -106,6 +108,9 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
         let Some(code) = ended(&of, handle.0).map(i64::from) else { return Dynamic::UNIT };
         let mut value = Dynamic::from(code);
         let host = &mut *borrow(&of);
+        if let Some(id) = host.processes.get(&handle.0).and_then(|process| process.result) {
+            host.effects.results.note(id, ResultUse::Code);
+        }
         if let Some(process) = host.processes.get(&handle.0)
             && let Some(tag) = host.evidence.errors.add(code, &process.stdout, &process.stderr)
         {
@@ -174,10 +179,7 @@ pub(super) fn run_for(
     borrow(call.host).processes.entry(process).or_default().filter = filter;
     let deadline = borrow(call.host).now().saturating_add(length);
     match pass_until_exit(call, process, deadline)? {
-        Some(exit) => {
-            borrow(call.host).process_ended(process, &exit)?;
-            Ok(result(&exit))
-        }
+        Some(exit) => conclude(call, process, &exit, result(&exit)),
         None => {
             interrupt(call, process)?;
             borrow(call.host).say(Kind::Output, "^C")?;
@@ -188,7 +190,10 @@ pub(super) fn run_for(
 
 fn start(call: &Call<'_>) -> Fallible<Dynamic> {
     let line = read_any(call, 0, 1, Program::Kubectl)?;
-    launch(call, line, true).map(|process| Dynamic::from(Handle(process)))
+    let process = launch(call, line, true)?;
+    let id = follow_result(call);
+    borrow(call.host).processes.entry(process).or_default().result = id;
+    Ok(Dynamic::from(Handle(process)))
 }
 
 pub(super) fn stop(call: &Call<'_>) -> Fallible<Dynamic> {
@@ -221,7 +226,10 @@ pub(super) fn wait_for_process(call: &Call<'_>, handle: Handle) -> Fallible<Dyna
         return Ok(interrupted(call, handle.0));
     }
     match pass_until_exit(call, handle.0, deadline)? {
-        Some(exit) => Ok(result(&exit)),
+        Some(exit) => {
+            let id = borrow(call.host).processes.get(&handle.0).and_then(|process| process.result);
+            Ok(attach(id, result(&exit)))
+        }
         None if borrow(call.host).excuses_timeout(call.place()) => Ok(interrupted(call, handle.0)),
         None => {
             let text = format!("the process was still running after {}", simulation::duration::text(timeout));
@@ -279,8 +287,30 @@ fn watches(words: &[String]) -> bool {
 /// Runs a program to its end.
 pub(super) fn foreground(call: &Call<'_>, line: CommandLine) -> Fallible<Dynamic> {
     let (process, exit) = run_to_end(call, line)?;
-    borrow(call.host).process_ended(process, &exit)?;
-    Ok(result(&exit))
+    conclude(call, process, &exit, result(&exit))
+}
+
+/// Judges the exit of a command in the foreground, and returns the `answer` that the script gets.
+pub(super) fn conclude(call: &Call<'_>, process: ProcessId, exit: &Exit, answer: Dynamic) -> Fallible<Dynamic> {
+    let id = follow_result(call);
+    let mut host = borrow(call.host);
+    host.processes.entry(process).or_default().result = id;
+    host.process_ended(process, exit)?;
+    Ok(attach(id, answer))
+}
+
+/// Begins to follow what the script reads of the call's result. The user of a console sees each failure at once.
+pub(super) fn follow_result(call: &Call<'_>) -> Option<ResultId> {
+    let is_dropped = super::effects::is_dropped(call);
+    let mut host = borrow(call.host);
+    (!is_dropped && !host.is_interactive).then(|| host.effects.results.add())
+}
+
+pub(super) fn attach(id: Option<ResultId>, mut answer: Dynamic) -> Dynamic {
+    if let Some(id) = id {
+        id.attach(&mut answer);
+    }
+    answer
 }
 
 /// As [`foreground`], but without notices about the exit: the caller handles it.

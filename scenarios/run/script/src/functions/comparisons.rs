@@ -150,7 +150,7 @@ fn warn_of_missing_values(call: &Call<'_>) {
         .is_some_and(|text| !may_expect_nothing(&text.ast, call.context.call_position()))
     {
         let problem = Problem::new("both values of `expect_eq` are `()`").hint(NO_RESULT);
-        borrow(call.host).effects.warn(call.place(), problem);
+        borrow(call.host).effects.add(call.place(), problem);
     }
 }
 
@@ -246,7 +246,7 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
 
     if is_blank(&wanted) {
         let problem = Problem::new("`expect_match` is given no value to compare");
-        borrow(call.host).effects.warn(call.place(), problem.hint("name a field: #{ status: #{ readyReplicas: 3 } }"));
+        borrow(call.host).effects.add(call.place(), problem.hint("name a field: #{ status: #{ readyReplicas: 3 } }"));
     }
 
     let timeout = if call.args.len() > 2 { call.duration(2)? } else { 0 };

@@ -12,7 +12,7 @@ use wavetank_engine::objects::{Key, Kind};
 use wavetank_reports::account::Subject;
 
 use super::commands::{interrupt, launch, run_to_end};
-use super::effects::warn_of_refusal;
+use super::effects::add_refusal;
 use super::targets::node_names;
 use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::to_json;
@@ -71,7 +71,7 @@ fn drain_nodes(call: &Call<'_>) -> Fallible<Dynamic> {
     note_removal(call, &nodes)?;
     let drained = drain(call, &nodes, &options, || Ok(()))?;
     if drained.len() < nodes.len() {
-        warn_of_refusal(call, &format!("drained {} of {}", drained.len(), counted(nodes.len(), "node")));
+        add_refusal(call, &format!("drained {} of {}", drained.len(), counted(nodes.len(), "node")));
     }
     Ok(drained.into())
 }

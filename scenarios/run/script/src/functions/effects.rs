@@ -6,6 +6,7 @@ use simulation::session::effects::{Line, Record, Request, has_active_fault, note
 use super::listing::Listing;
 use crate::call::{Call, Group, Returns};
 use crate::effects::freshness::Subject;
+use crate::effects::results::{ResultId, ResultUse};
 use crate::errors::{Fallible, Problem};
 use crate::fields::types::Type;
 use crate::host::{Plan, borrow, text};
@@ -20,10 +21,7 @@ const NEED_TIME: [&str; 6] = ["api_clients", "demand", "kill_container", "remove
 pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
     let name = call.function.name;
     let returns = call.function.returns;
-    // Rhai gives a closure of the main file the source of the module that calls it, so the file cannot count.
-    if CHECKS.contains(&name) {
-        borrow(call.host).effects.checked_lines.extend(call.context.call_position().line());
-    }
+    note_call(call);
 
     let acts = call.function.group == Group::Faults && !INDIRECT.contains(&name);
     if acts {
@@ -60,6 +58,23 @@ pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
     Ok(value)
 }
 
+fn note_call(call: &Call<'_>) {
+    let effects = &mut borrow(call.host).effects;
+    let Some(line) = call.context.call_position().line() else { return };
+    effects.reached.add(call.context.call_source().unwrap_or(call.main), line);
+
+    let is_check = CHECKS.contains(&call.function.name);
+    // Rhai gives a closure of the main file the source of the module that calls it, so the file cannot count.
+    if is_check {
+        effects.checked_lines.insert(line);
+    }
+    if is_check || call.function.name == "snapshot" {
+        for result in call.args.iter().filter_map(ResultId::find) {
+            effects.results.note(result, ResultUse::Error);
+        }
+    }
+}
+
 fn find_subject(objects: &Dynamic) -> Option<Subject> {
     match objects.read_lock::<Listing>() {
         Some(listing) => Subject::of_view(&listing.view),
@@ -82,10 +97,10 @@ fn set_line(call: &Call<'_>, line: Option<Line>) {
     }
 }
 
-/// Warns of a failure that a function only returns, if the script drops the result.
-pub(super) fn warn_if_dropped(call: &Call<'_>, problem: Problem) {
+/// A failure that a function only returns is a mistake if the script drops the result.
+pub(super) fn add_if_dropped(call: &Call<'_>, problem: Problem) {
     if is_dropped(call) {
-        borrow(call.host).effects.warn(call.place(), problem);
+        borrow(call.host).effects.add(call.place(), problem);
     }
 }
 
@@ -95,30 +110,30 @@ pub(super) fn is_dropped(call: &Call<'_>) -> bool {
 }
 
 /// The same for an action that the cluster has refused, unless a verdict reports it.
-pub(super) fn warn_of_refusal(call: &Call<'_>, what: &str) {
+pub(super) fn add_refusal(call: &Call<'_>, what: &str) {
     if is_dropped(call) {
         let problem = Problem::new(format!("`{}` {what}", call.function.name));
         let hint = "if that is intended, check its result with `expect`";
-        borrow(call.host).warn_unless_reported(call.place(), problem.hint(hint));
+        borrow(call.host).add_unless_reported(call.place(), problem.hint(hint));
     }
 }
 
-/// Warns of a condition that is tested over time, and reads nothing that changes.
+/// A condition that is tested over time is a mistake if it reads nothing that changes.
 pub(super) fn check_condition(call: &Call<'_>, condition: &FnPtr) {
     if text::of(call.context, call.host).is_some_and(|text| text.is_constant(condition)) {
         let problem = Problem::new(format!("the condition of `{}` cannot change", call.function.name));
         let hint = "a variable keeps what was read once, so call `get` or `pods` inside the closure";
-        borrow(call.host).effects.warn(call.place(), problem.hint(hint));
+        borrow(call.host).effects.add(call.place(), problem.hint(hint));
     }
 }
 
-/// Runs a function that is meant to end faults, and warns if it ends none.
+/// Runs a function that is meant to end faults. It is a mistake if it ends none.
 pub(super) fn repair(call: &Call<'_>, hint: &str, run: impl FnOnce() -> Fallible<Dynamic>) -> Fallible<Dynamic> {
     let before = borrow(call.host).session()?.world().fault_changes();
     let result = run()?;
     let mut host = borrow(call.host);
     if host.session()?.world().fault_changes() == before {
-        host.effects.warn(call.place(), Problem::new(format!("`{}` ended no fault", call.function.name)).hint(hint));
+        host.effects.add(call.place(), Problem::new(format!("`{}` ended no fault", call.function.name)).hint(hint));
     }
     Ok(result)
 }

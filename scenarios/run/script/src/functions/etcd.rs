@@ -6,7 +6,7 @@ use simulation::hints;
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 
-use super::commands::{foreground, launch, read, result, run_for};
+use super::commands::{attach, conclude, follow_result, foreground, launch, read, result, run_for};
 use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::drive::pass_until_exit;
 use crate::errors::{Fallible, Problem};
@@ -222,8 +222,7 @@ fn through(call: &Call<'_>, line: CommandLine, tools: &[Vec<String>]) -> Fallibl
     borrow(call.host).processes.entry(process).or_default().piped = true;
     let exit = pass_until_exit(call, process, Nanos::MAX)?.unwrap_or_default();
     let answer = finish(call, Some(process), exit.clone(), tools)?;
-    borrow(call.host).process_ended(process, &exit)?;
-    Ok(answer)
+    conclude(call, process, &exit, answer)
 }
 
 /// Sends what a command has printed through the tools and shows what comes out.
@@ -304,8 +303,9 @@ fn curl(call: &Call<'_>) -> Fallible<Dynamic> {
     }
     drop(host);
     let answer = finish(call, None, exit.clone(), &tools)?;
-    borrow(call.host).command_ended(format!("curl {shown}"), &exit, call.place())?;
-    Ok(answer)
+    let id = follow_result(call);
+    borrow(call.host).command_ended(format!("curl {shown}"), &exit, call.place(), id)?;
+    Ok(attach(id, answer))
 }
 
 /// A member's answer over HTTP.

@@ -10,13 +10,14 @@ use super::logic::{run_junction, run_negation, run_output_use};
 use super::readers::add_reader;
 use crate::convert::to_script;
 use crate::effects::freshness::Uses;
+use crate::effects::results::{ResultId, ResultUse};
 use crate::errors::{Fallible, Place, Problem};
 use crate::evidence::missing::report_missing;
 use crate::evidence::{Evidence, hide_in_literals};
 use crate::fields::chain::is_in_scope;
 use crate::fields::comparison::{Comparison, Evaluation, compare};
 use crate::fields::rewrite::{
-    BEGINNING, COMPARE, JUNCTION, NEGATION, OUTPUT_USE, OWNER, READ, STATEMENT, register_body,
+    BEGINNING, COMPARE, JUNCTION, NEGATION, OUTPUT_USE, OWNER, READ, RESULT_USE, STATEMENT, register_body,
 };
 use crate::fields::types::Type;
 use crate::fields::{Doubt, Site};
@@ -58,13 +59,14 @@ enum Missing {
 
 /// Call it after `values::register`, whose functions know no cluster.
 pub(super) fn register(engine: &mut Engine, shared: &Shared) {
-    let hooks: [(&str, Hook); 7] = [
+    let hooks: [(&str, Hook); 8] = [
         (BEGINNING, run_beginning),
         (JUNCTION, run_junction),
         (NEGATION, run_negation),
         (OUTPUT_USE, run_output_use),
         (STATEMENT, run_statement),
         (READ, run_read),
+        (RESULT_USE, run_result_use),
         (COMPARE, run_comparison),
     ];
     for (name, hook) in hooks {
@@ -229,6 +231,23 @@ fn run_beginning(host: &Shared, _: &mut EvalContext, _: &[Expression], state: &D
     let uses = state.read_lock::<Uses>().expect("the hook holds the variables of a statement");
     borrow(host).effects.freshness.begin_statement(&uses);
     Ok(Dynamic::UNIT)
+}
+
+fn run_result_use(
+    host: &Shared,
+    context: &mut EvalContext,
+    inputs: &[Expression],
+    state: &Dynamic,
+) -> Fallible<Dynamic> {
+    let owner = context.eval_expression_tree(&inputs[0]);
+    if let Some(result) = owner.as_ref().ok().and_then(ResultId::find) {
+        let usage = *state.read_lock::<ResultUse>().expect("the hook holds the use of a result");
+        borrow(host).effects.results.note(result, usage);
+    }
+    match inputs.get(1) {
+        Some(whole) => context.eval_expression_tree(whole),
+        None => owner,
+    }
 }
 
 /// Rhai forgets the variables of a block or function as soon as an error leaves it.

@@ -15,7 +15,7 @@ use simulation::transcript::Kind;
 use wavetank_reports::duration::short;
 
 use super::controllers::{described, register};
-use super::effects::warn_if_dropped;
+use super::effects::add_if_dropped;
 use super::{Call, Chapter, Function, Group, Receiver, Returns};
 use crate::closures::Role;
 use crate::closures::admission::ADMIT;
@@ -150,7 +150,7 @@ pub(super) fn wait_for_jobs(call: &Call<'_>, handle: JobsHandle) -> Fallible<Dyn
     }
     if left > 0 && timeout.is_none() {
         let problem = Problem::new(format!("{outcome}, and no job has had a node for {}", short(PATIENCE)));
-        warn_if_dropped(call, problem.hint("the transcript names the first rows; if that is intended, add a timeout"));
+        add_if_dropped(call, problem.hint("the transcript names the first rows; if that is intended, add a timeout"));
     }
     Ok((left == 0).into())
 }

@@ -8,7 +8,7 @@ use wavetank_engine::objects::{Key, Kind};
 
 use super::commands::run_to_end;
 use super::drain::command;
-use super::effects::warn_of_refusal;
+use super::effects::add_refusal;
 use super::targets::node_names;
 use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::drive::{Test, pass_until};
@@ -69,7 +69,7 @@ fn disrupt(call: &Call<'_>, mark: Mark) -> Fallible<Dynamic> {
 
     let gone = disruption.end(borrow(call.host).session()?);
     if gone.is_empty() {
-        warn_of_refusal(call, "removed no node");
+        add_refusal(call, "removed no node");
     }
     let remaining = borrow(call.host).session()?.world().objects(Kind::Node);
     if remaining.iter().any(|node| node.meta().labels.contains_key(Mark::LABEL)) {

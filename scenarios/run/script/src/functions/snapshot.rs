@@ -80,7 +80,7 @@ fn snapshot(call: &Call<'_>) -> Fallible<Dynamic> {
     let follows_command = host.outline.parts.last().is_some_and(|part| matches!(part.item, Item::Command(_)));
     if call.arg(1)?.is_unit() || text.trim().is_empty() && follows_command {
         let problem = Problem::new(format!("the snapshot \"{name}\" has no value"));
-        host.effects.warn(call.place(), problem.hint("to check that something is missing, use `expect`"));
+        host.effects.add(call.place(), problem.hint("to check that something is missing, use `expect`"));
     }
     host.add_to_outline(Item::Value { name, text });
     Ok(Dynamic::UNIT)

@@ -10,7 +10,7 @@ use simulation::session::{Nanos, ProcessId, Session};
 use simulation::transcript::Kind;
 use simulation::web::Repository;
 
-use super::commands::result;
+use super::commands::{conclude, result};
 use super::{Call, Chapter, Function, Receiver, Returns, page_steps};
 use crate::drive::{Test, pass_until, poll};
 use crate::errors::{Fallible, Problem};
@@ -125,9 +125,9 @@ pub(super) fn run(call: &Call<'_>, text: &str, limit: Option<Nanos>) -> Fallible
     let exit = poll(call, process)?.unwrap_or_default();
     borrow(call.host).flush(process)?;
     explain_refused(call, text, &exit.stderr)?;
-    borrow(call.host).process_ended(process, &exit)?;
+    let answer = conclude(call, process, &exit, result(&exit))?;
     super::real_controllers::wait_for_quiet(call)?;
-    Ok(result(&exit))
+    Ok(answer)
 }
 
 /// Sets up the machine with the files of the script or page.

@@ -4,7 +4,7 @@ use rhai::{Dynamic, FnPtr};
 use simulation::duration;
 use simulation::session::Nanos;
 
-use super::effects::{check_condition, warn_if_dropped};
+use super::effects::{add_if_dropped, check_condition};
 use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::drive::pass_to;
 use crate::errors::{Fallible, Problem};
@@ -93,9 +93,9 @@ fn run_until(call: &Call<'_>) -> Fallible<Dynamic> {
             let problem = Problem::new(borrow(call.host).add_observation(late, &last.observation));
             // A script that expects `false` must not pass because of a value that never existed.
             if matches!(last.observation, Observation::Missing(_)) {
-                borrow(call.host).effects.warn(call.place(), problem.clone());
+                borrow(call.host).effects.add(call.place(), problem.clone());
             }
-            warn_if_dropped(call, problem.hint("use `expect_within`, or check the result"));
+            add_if_dropped(call, problem.hint("use `expect_within`, or check the result"));
         }
         return Ok(last.holds.into());
     }
@@ -117,7 +117,7 @@ fn at(call: &Call<'_>) -> Fallible<Dynamic> {
     let closure = call.closure(1)?;
     if text::only_reads(call.context, call.host, &closure) {
         let problem = Problem::new("the closure of `at` changes and checks nothing");
-        borrow(call.host).effects.warn(call.place(), problem.hint("to check a condition, call `expect` in it"));
+        borrow(call.host).effects.add(call.place(), problem.hint("to check a condition, call `expect` in it"));
     }
     borrow(call.host).plan(time, Plan::At { closure, given_at: call.place() });
     Ok(Dynamic::UNIT)

@@ -195,7 +195,7 @@ fn choose_workloads(call: &Call<'_>) -> Fallible<Vec<Subject>> {
 }
 
 fn begin_verdict(call: &Call<'_>, trial: Trial) -> Fallible<()> {
-    borrow(call.host).warn_of_unreported();
+    borrow(call.host).add_unreported();
     with_session(call, |session| {
         session.follow_anew();
         session.judging_mut().trial = Some(trial);

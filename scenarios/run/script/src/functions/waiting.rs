@@ -116,7 +116,7 @@ fn wait_for_target(call: &Call<'_>, text: &str, wanted: &str, began: Nanos, time
     if took == 0 && state == WantedState::Deleted {
         host.note_empty(&place, target, false);
     } else if is_immediate && state != WantedState::Created && has_just_begun(host.session()?) {
-        host.warn_of_early_wait(&place, call.function.name);
+        host.add_early_wait(&place, call.function.name);
     }
     let waited = duration::text(took / 1_000_000 * 1_000_000);
     host.say(Kind::Wait, &format!("… {text} is {wanted} (waited {waited})"))

@@ -6,6 +6,8 @@ use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::{Kind, Meaning};
 
 use super::Host;
+use crate::effects::When;
+use crate::effects::results::ResultId;
 use crate::errors::{Fallible, Place, Problem};
 use crate::notices::failed;
 use crate::outline::Attempted;
@@ -40,6 +42,7 @@ pub(super) enum Postponed {
         command: String,
         exit: Exit,
         place: Place,
+        result: Option<ResultId>,
     },
 }
 
@@ -68,22 +71,23 @@ impl Host {
         Ok(!attempt.commands.is_empty())
     }
 
-    /// Warns if a condition has held with the empty output of a command that an outage has made fail. Such a failure is
-    /// otherwise not reported.
-    pub fn warn_of_excused_failures(&mut self) {
+    /// Adds a mistake if a condition has held with the empty output of a command that an outage has made fail. Such a
+    /// failure is otherwise not reported.
+    pub fn check_excused_failures(&mut self) {
         let attempt = self.attempts.last().expect("an attempt has begun");
         let mut failures = Vec::new();
         for waiting in attempt.waiting.iter().filter(|waiting| waiting.is_own) {
-            if let Postponed::Verdict { command, exit, place, .. } = &waiting.what
+            if let Postponed::Verdict { command, exit, place, result, .. } = &waiting.what
                 && failed::failed(command, exit)
             {
-                failures.push((command.clone(), exit.stderr.clone(), place.clone()));
+                failures.push((command.clone(), exit.stderr.clone(), place.clone(), *result));
             }
         }
-        for (command, stderr, place) in failures {
-            if self.page.is_none() && !self.is_result_checked(&place) && self.expects_failure(&stderr, &place) {
+        for (command, stderr, place, result) in failures {
+            if self.page.is_none() && self.is_caused_by_fault(&stderr) {
                 let text = format!("the condition held although `{command}` failed: {}", failed::message(&stderr));
-                self.effects.warn(place, Problem::new(text).hint("let the condition check the `code` of the result"));
+                let problem = Problem::new(text).hint("let the condition check the `code` of the result");
+                self.effects.add_when(When::Unchecked, result, place, problem);
             }
         }
     }
@@ -135,7 +139,9 @@ impl Host {
                 }
             }
             Postponed::Meaning(meaning) => self.transcript.explain_last_entry(meaning),
-            Postponed::Verdict { process, command, exit, place } => self.judge_exit(process, &command, &exit, place)?,
+            Postponed::Verdict { process, command, exit, place, result } => {
+                self.judge_exit(process, &command, &exit, place, result)?;
+            }
         }
         Ok(())
     }

@@ -1,17 +1,25 @@
 //! Adds what a run of kubectl has done, or has failed to do, to the record of effects.
 
 use simulation::session::effects::{self, Request};
-use simulation::session::{Exit, ProcessId};
+use simulation::session::{Exit, ProcessId, Session};
 use simulation::target::{ALL_NAMESPACES, Selection};
 
 use super::Host;
+use crate::effects::When;
 use crate::effects::commands::Ended;
+use crate::effects::results::ResultId;
 use crate::errors::{Place, Problem};
-use crate::notices::checked_results::CheckedResults;
 
 impl Host {
     /// A lesson shows the output of its commands instead. A trial reports failed commands as its findings.
-    pub(super) fn check_command(&mut self, process: ProcessId, command: &str, exit: &Exit, place: &Place) {
+    pub(super) fn check_command(
+        &mut self,
+        process: ProcessId,
+        command: &str,
+        exit: &Exit,
+        place: &Place,
+        result: Option<ResultId>,
+    ) {
         let trial = self.effects.trial.filter(|trial| trial.nested == self.nested);
         if self.page.is_some() || trial.is_some_and(|trial| !trial.is_own || exit.code != 0) {
             return;
@@ -22,31 +30,32 @@ impl Host {
             self.note_empty(place, account, true);
         }
         if ended.has_failed() {
-            self.check_failure(&ended, place);
+            self.check_failure(&ended, place, result);
         } else if exit.code == 0 {
-            self.check_change(&ended, place);
+            self.check_change(&ended, place, result);
             self.check_targets(&ended, place);
             self.note_disturbance(&ended, place);
         }
     }
 
-    /// A failure that nothing excuses is among the failed commands, and needs no second warning.
-    fn check_failure(&mut self, ended: &Ended<'_>, place: &Place) {
-        if !self.is_result_checked(place) {
-            if ended.has_waited_in_vain() && self.expects_failure(&ended.exit.stderr, place) {
-                if ended.is_drain() {
-                    self.warn_unless_reported(place.clone(), ended.describe_failure());
-                } else {
-                    self.effects.warn(place.clone(), ended.describe_failure());
-                }
+    /// A failure that nothing excuses is among the failed commands, and is not named a second time.
+    fn check_failure(&mut self, ended: &Ended<'_>, place: &Place, result: Option<ResultId>) {
+        if ended.has_waited_in_vain() && self.is_caused_by_fault(&ended.exit.stderr) {
+            let is_followed = self.session.as_ref().is_some_and(Session::is_followed);
+            if !ended.is_drain() || !is_followed {
+                self.effects.add_when(When::Unchecked, result, place.clone(), ended.describe_failure());
+            } else if result.is_none() {
+                self.add_unless_reported(place.clone(), ended.describe_failure());
             }
+        }
+        if result.is_none() {
             return;
         }
 
         // A check of the exit code alone also holds if the command has failed because of a typing error.
         let is_broken = self.session.as_ref().is_some_and(effects::has_active_fault);
-        if ended.is_mistyped() && !is_broken && !self.is_error_read(place) {
-            self.effects.warn(place.clone(), ended.describe_wrong_failure());
+        if ended.is_mistyped() && !is_broken {
+            self.effects.add_when(When::OnlyCodeRead, result, place.clone(), ended.describe_wrong_failure());
         }
         for selection in ended.report.list_missing().filter_map(|target| target.select().ok()) {
             self.note_empty(place, selection, true);
@@ -65,16 +74,11 @@ impl Host {
         (is_unknown && command.contains(name)).then_some(service)
     }
 
-    fn is_error_read(&self, place: &Place) -> bool {
-        CheckedResults::of_errors(&self.read_source(&place.file)).contains(place.line, place.column)
-    }
-
-    fn check_change(&mut self, ended: &Ended<'_>, place: &Place) {
-        if let Some(field) = ended.report.dropped_fields().next()
-            && !self.is_error_read(place)
-        {
+    fn check_change(&mut self, ended: &Ended<'_>, place: &Place, result: Option<ResultId>) {
+        if let Some(field) = ended.report.dropped_fields().next() {
             let problem = Problem::new(format!("the API server dropped the unknown field `{field}`"));
-            return self.effects.warn(place.clone(), problem.hint("`kubectl explain` lists the fields of a kind"));
+            let problem = problem.hint("`kubectl explain` lists the fields of a kind");
+            return self.effects.add_when(When::ErrorUnread, result, place.clone(), problem);
         }
         if !ended.is_meant_to_change() {
             return;
@@ -84,8 +88,8 @@ impl Host {
         let may_differ = is_in_module || !self.asked.is_empty();
         if ended.report.has_changed_object || ended.report.has_accepted_write && may_differ {
             self.effects.note_success(place);
-        } else if !self.is_result_checked(place) {
-            self.effects.warn_unless_successful(place.clone(), ended.describe_no_change());
+        } else {
+            self.effects.add_when(When::UncheckedAndAlwaysIdle, result, place.clone(), ended.describe_no_change());
         }
     }
 
@@ -102,7 +106,7 @@ impl Host {
 
     fn note_disturbance(&mut self, ended: &Ended<'_>, place: &Place) {
         if ended.waits_for_readiness() && self.session.as_ref().is_some_and(effects::has_just_begun) {
-            self.warn_of_early_wait(place, "kubectl wait");
+            self.add_early_wait(place, "kubectl wait");
         }
         if ended.report.has_started_rollout {
             self.ask(place, Request::Rollout);

@@ -9,8 +9,8 @@ use simulation::target::Selection;
 
 use super::{Host, Plan};
 use crate::effects::freshness::{BlindCheck, LastRead, Subject};
-use crate::effects::{NoEffect, list_intended_lines};
 use crate::errors::{Fallible, Place, Problem};
+use crate::mistakes::{Mistake, Steps, list_intended_lines};
 use crate::notices::SHOWN;
 use crate::outline::Item;
 use crate::reading::calls::find_dropped_tests;
@@ -54,7 +54,7 @@ impl Host {
         self.session.as_mut().is_some_and(|session| Record::of(session).find_first_disturbance().is_some())
     }
 
-    /// Notes that an expectation has held, and warns if it has checked the state from before a fault or rollout.
+    /// Notes that an expectation has held, and adds a mistake if it has checked the state from before a fault or rollout.
     pub fn note_check(&mut self, place: &Place, function: &str) {
         if !self.effects.freshness.has_only_early_reads() {
             self.effects.freshness.note_sighted_check();
@@ -62,33 +62,33 @@ impl Host {
             self.effects.freshness.note_blind_check(place);
         }
         if self.session.as_mut().is_some_and(effects::note_check) {
-            self.warn_of_early_wait(place, function);
+            self.add_early_wait(place, function);
         }
     }
 
     /// A lesson may well show how things look at first.
-    pub fn warn_of_early_wait(&mut self, place: &Place, function: &str) {
+    pub fn add_early_wait(&mut self, place: &Place, function: &str) {
         if self.page.is_some() {
             return;
         }
         let problem = Problem::new(format!("`{function}` was satisfied before the fault or rollout could show"));
         let hint = "first let time pass with run_for(…), or wait(…, \"rolled out\") for a rollout";
-        self.effects.warn(place.clone(), problem.hint(hint));
+        self.effects.add(place.clone(), problem.hint(hint));
     }
 
-    /// Warns of an action that the cluster has refused or blocked, unless a later verdict has it as a finding.
-    pub fn warn_unless_reported(&mut self, place: Place, problem: Problem) {
+    /// Adds the mistake of an action that the cluster has refused or blocked, unless a later verdict has it as a finding.
+    pub fn add_unless_reported(&mut self, place: Place, problem: Problem) {
         if !self.session.as_ref().is_some_and(Session::is_followed) {
-            self.effects.warn(place, problem);
+            self.effects.add(place, problem);
         } else if self.unreported.iter().all(|(known, _)| *known != place) {
             self.unreported.push((place, problem));
         }
     }
 
     /// Called when no verdict can report the refusals so far any more.
-    pub fn warn_of_unreported(&mut self) {
+    pub fn add_unreported(&mut self) {
         for (place, problem) in std::mem::take(&mut self.unreported) {
-            self.effects.warn(place, problem);
+            self.effects.add(place, problem);
         }
     }
 
@@ -107,7 +107,7 @@ impl Host {
         for aside in self.asides.iter_mut().filter(|aside| aside.session.is_some()) {
             self.unreported.append(&mut aside.unreported);
         }
-        self.warn_of_unreported();
+        self.add_unreported();
         self.judge_requests();
         self.judge_plans();
         self.judge_traces();
@@ -118,22 +118,32 @@ impl Host {
         }
         for (place, name) in self.closures.iter().flat_map(|closures| closures.list_uncalled()) {
             let problem = Problem::new(format!("the cluster never called `{name}`"));
-            self.effects.warn(place, problem.hint("give it an object to work on, and let time pass"));
+            self.effects.add(place, problem.hint("give it an object to work on, and let time pass"));
         }
     }
 
-    /// The warnings, with their places as the user knows them.
-    pub fn take_effects(&mut self) -> Vec<NoEffect> {
+    /// The steps, with their places as the user knows them.
+    pub fn take_steps(&mut self) -> Steps {
+        let effects = std::mem::take(&mut self.effects);
+        let mut steps = Steps::default();
+        for (file, line) in effects.reached.iter() {
+            let place = self.in_source(Place { file: file.to_owned(), line, column: 0 });
+            steps.reached.add(&place.file, place.line);
+        }
+        // A recording of `serve` repeats what its clients did, and sets out to prove nothing.
+        if self.is_recording {
+            return steps;
+        }
+
         let mut intended = BTreeMap::new();
-        let mut warnings = Vec::new();
-        for warning in std::mem::take(&mut self.effects).finish() {
-            let Place { file, line, .. } = &warning.place;
+        for mistake in effects.finish() {
+            let Place { file, line, .. } = &mistake.place;
             let lines = intended.entry(file.clone()).or_insert_with(|| list_intended_lines(&self.read_source(file)));
             if !lines.contains(line) {
-                warnings.push(NoEffect { place: self.in_source(warning.place), ..warning });
+                steps.without_effect.push(Mistake { place: self.in_source(mistake.place), ..mistake });
             }
         }
-        warnings
+        steps
     }
 
     /// A request has taken effect if it did so once, in any copy of the cluster.
@@ -151,7 +161,7 @@ impl Host {
         }
         for (((file, line), _), problem) in results {
             if let Some(problem) = problem {
-                self.effects.warn(Place { file: file.to_string(), line, column: 0 }, Problem::of(problem));
+                self.effects.add(Place { file: file.to_string(), line, column: 0 }, Problem::of(problem));
             }
         }
     }
@@ -167,11 +177,11 @@ impl Host {
                 let why = format!("did not run: the script ended at {end}");
                 skipped.push(format!("{what} at {given_at} {why}"));
                 let problem = Problem::new(format!("{what} {why}")).hint("let more time pass with run_for(…)");
-                self.effects.warn(given_at.clone(), problem);
+                self.effects.add(given_at.clone(), problem);
             }
         }
         for text in skipped.iter().take(SHOWN) {
-            // This fails if the transcript is full; the warnings have it as well.
+            // This fails if the transcript is full; the mistakes have it as well.
             let _ = self.say_remark("", text);
         }
         self.noticing.notices.skipped = skipped;
@@ -179,7 +189,7 @@ impl Host {
         for handle in std::mem::take(&mut self.idle_chaos) {
             let place = self.fault_places[&handle].clone();
             let problem = Problem::new("`chaos` started no fault before the script ended");
-            self.effects.warn(place, problem.hint("run for longer, or shorten the time between failures"));
+            self.effects.add(place, problem.hint("run for longer, or shorten the time between failures"));
         }
     }
 
@@ -192,10 +202,10 @@ impl Host {
             if let Some(Item::Trace { target, index }) = self.outline.parts.get(part).map(|part| &part.item)
                 && recorder.trace(*index).is_empty()
                 && last_action < Some(part)
-                && !self.effects.has_warning(&place)
+                && !self.effects.has_mistake(&place)
             {
                 let problem = Problem::new(format!("the trace of {target} is empty"));
-                self.effects.warn(place, problem.hint("call `snapshot_trace` before the action that it is to record"));
+                self.effects.add(place, problem.hint("call `snapshot_trace` before the action that it is to record"));
             }
         }
     }
@@ -211,12 +221,12 @@ impl Host {
         for line in find_due_checks(&program.ast, excused) {
             if !self.effects.checked_lines.contains(&line) {
                 let hint = "look for a loop over an empty list, a false condition, or a function that nothing calls";
-                self.effects.warn(place(line), Problem::new("this expectation never ran").hint(hint));
+                self.effects.add(place(line), Problem::new("this expectation never ran").hint(hint));
             }
         }
         for line in find_dropped_tests(&program.ast) {
             let problem = Problem::new("nothing uses the result of this condition");
-            self.effects.warn(place(line), problem.hint("write expect(condition, \"message\")"));
+            self.effects.add(place(line), problem.hint("write expect(condition, \"message\")"));
         }
     }
 
@@ -227,7 +237,7 @@ impl Host {
             let subject = subject.map_or_else(|| "the cluster".to_owned(), |subject| subject.describe());
             let text = format!("no check has read {subject} since the fault or rollout of {file}:{line}");
             let hint = "a variable keeps what was read once, so read it again, or move this check above that line";
-            self.effects.warn(place, Problem::new(text).hint(hint));
+            self.effects.add(place, Problem::new(text).hint(hint));
         }
     }
 }

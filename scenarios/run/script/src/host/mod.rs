@@ -52,6 +52,7 @@ pub(crate) use self::offers::Offering;
 use crate::chaos::ChaosFault;
 use crate::closures::{Closures, Program};
 use crate::effects::Effects;
+use crate::effects::results::ResultId;
 use crate::errors::{Fallible, Place, Problem, Report};
 use crate::evidence::RecentEvidence;
 use crate::evidence::secrets::KnownSecrets;
@@ -236,6 +237,8 @@ pub(super) struct Process {
     pub command: Option<(String, Place)>,
     /// The place in the script, if the command was typed at a terminal. Its background jobs may outlive it.
     pub typed_at: Option<Place>,
+    /// `None` if the script drops the result, and so can never check it.
+    pub result: Option<ResultId>,
     /// What it has printed so far, both streams in order.
     pub output: String,
     pub stdout: String,

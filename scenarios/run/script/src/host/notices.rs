@@ -1,16 +1,20 @@
 //! Adds the simulator's own remarks to the transcript and to the summary of a run.
 
+use std::collections::BTreeMap;
+
 use simulation::assumptions::{Added, Assumption};
 use simulation::session::{Exit, ProcessId, Session};
 use simulation::transcript::{Kind as Line, Meaning};
+use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::Kind;
 
 use super::attempts::Postponed;
 use super::{Host, Process, hide_controls};
 use crate::closures::Program;
+use crate::effects::results::{ResultId, ResultUse};
 use crate::errors::{Fallible, Place, Problem};
 use crate::imports::lock;
-use crate::notices::checked_results::CheckedResults;
+use crate::mistakes::list_intended_lines;
 use crate::notices::{FailedCommand, SAVED, failed};
 use crate::page::LeftOut;
 
@@ -57,6 +61,7 @@ impl Host {
         let Some(known) = self.processes.get_mut(&process) else { return Ok(()) };
         let Some((command, place)) = known.command.take() else { return Ok(()) };
         let prefix = known.prefix();
+        let result = known.result;
         if let Some(index) = self.typed.index_of(process).filter(|_| known.number.is_none()) {
             self.outline.command_ended(index, self.now());
         }
@@ -66,14 +71,20 @@ impl Host {
             self.say_remark(&prefix, &format!("{path} is written to {SAVED}{path} in the folder of the run's files"))?;
         }
         self.report(
-            Postponed::Verdict { process: Some(process), command, exit: exit.clone(), place },
+            Postponed::Verdict { process: Some(process), command, exit: exit.clone(), place, result },
             prefix.is_empty(),
         )
     }
 
     /// The same for a command without a process.
-    pub fn command_ended(&mut self, command: String, exit: &Exit, place: Place) -> Fallible<()> {
-        self.report(Postponed::Verdict { process: None, command, exit: exit.clone(), place }, true)
+    pub fn command_ended(
+        &mut self,
+        command: String,
+        exit: &Exit,
+        place: Place,
+        result: Option<ResultId>,
+    ) -> Fallible<()> {
+        self.report(Postponed::Verdict { process: None, command, exit: exit.clone(), place, result }, true)
     }
 
     pub(super) fn judge_exit(
@@ -82,37 +93,60 @@ impl Host {
         command: &str,
         exit: &Exit,
         place: Place,
+        result: Option<ResultId>,
     ) -> Fallible<()> {
-        let Some(process) = process else { return self.report_failure("", command, exit, place) };
+        let Some(process) = process else { return self.report_failure("", command, exit, place, result) };
         if let Some(namespace) = failed::empty_namespace(&exit.stderr) {
             self.check_namespace(namespace, &self.in_source(place.clone()))?;
         }
-        self.check_command(process, command, exit, &place);
+        self.check_command(process, command, exit, &place, result);
         let prefix = self.processes.get(&process).map_or(String::new(), Process::prefix);
-        self.report_failure(&prefix, command, exit, place)
+        self.report_failure(&prefix, command, exit, place, result)
     }
 
     /// Adds a notice about a command that has failed unexpectedly.
-    fn report_failure(&mut self, prefix: &str, command: &str, exit: &Exit, place: Place) -> Fallible<()> {
-        if !failed::failed(command, exit) || self.expects_failure(&exit.stderr, &place) {
+    fn report_failure(
+        &mut self,
+        prefix: &str,
+        command: &str,
+        exit: &Exit,
+        place: Place,
+        result: Option<ResultId>,
+    ) -> Fallible<()> {
+        if !failed::failed(command, exit) || self.is_caused_by_fault(&exit.stderr) {
             return Ok(());
         }
-        let Exit { code, stderr, .. } = exit;
+        let code = exit.code;
+        let message = failed::message(&exit.stderr);
         let place = self.in_source(place);
-        let text =
-            format!("{prefix}wavetank: the command failed with exit code {code} ({}:{})", place.file, place.line);
-        let failure =
-            Meaning::Failure { code: *code, file: place.file.clone(), line: place.line, is_job: !prefix.is_empty() };
-        self.say_with_meaning(Line::Simulator, &text, failure)?;
-        let code = *code;
-        let message = failed::message(stderr);
-        let at = self.now();
-        let all = &mut self.noticing.notices.failed;
-        match all.iter_mut().find(|known| known.place == place && known.code == code && known.message == message) {
-            Some(known) => known.times += 1,
-            None => all.push(FailedCommand { command: command.to_owned(), code, message, place, at, times: 1 }),
+        let failure = FailedCommand { command: command.to_owned(), code, message, place, at: self.now(), times: 1 };
+        if let Some(result) = result {
+            self.effects.failures.push((result, failure));
+            return Ok(());
         }
+
+        let Place { file, line, .. } = &failure.place;
+        let text = format!("{prefix}wavetank: the command failed with exit code {code} ({file}:{line})");
+        let meaning = Meaning::Failure { code, file: file.clone(), line: *line, is_job: !prefix.is_empty() };
+        self.say_with_meaning(Line::Simulator, &text, meaning)?;
+        self.noticing.notices.add_failed(failure);
         Ok(())
+    }
+
+    /// Adds the failed commands whose results the script has kept and never checked, and removes the intended ones.
+    pub fn conclude_failed_commands(&mut self) {
+        for (result, failure) in std::mem::take(&mut self.effects.failures) {
+            if self.effects.results.get(Some(result)) == ResultUse::Unchecked {
+                self.noticing.notices.add_failed(failure);
+            }
+        }
+        let mut failures = std::mem::take(&mut self.noticing.notices.failed);
+        let mut intended = BTreeMap::new();
+        failures.retain(|FailedCommand { place: Place { file, line, .. }, .. }| {
+            !intended.entry(file.clone()).or_insert_with(|| list_intended_lines(&self.read_source(file))).contains(line)
+        });
+        failures.shared_sort_by_key(|failure| failure.at);
+        self.noticing.notices.failed = failures;
     }
 
     /// A place as the user knows it.
@@ -123,20 +157,12 @@ impl Host {
         }
     }
 
-    /// Whether the script checks the result of the command at this place, or has broken what the command needs.
-    pub(super) fn expects_failure(&mut self, stderr: &str, place: &Place) -> bool {
+    /// Whether the script has broken what a command with this error needs.
+    pub(super) fn is_caused_by_fault(&mut self, stderr: &str) -> bool {
         let broken = self.session.as_ref().is_some_and(|session| session.world().faults().next().is_some());
         // A lesson that deletes its cluster has cleaned up, and does not study an outage.
         let is_deleted = self.find_deleted_cluster().is_some();
-        broken && failed::is_of_an_outage(stderr) && !is_deleted || self.is_result_checked(place)
-    }
-
-    pub(super) fn is_result_checked(&mut self, place: &Place) -> bool {
-        if !self.noticing.checked.contains_key(&place.file) {
-            let text = self.read_source(&place.file);
-            self.noticing.checked.insert(place.file.clone(), CheckedResults::of(&text));
-        }
-        self.noticing.checked.get(&place.file).is_some_and(|known| known.contains(place.line, place.column))
+        broken && failed::is_of_an_outage(stderr) && !is_deleted
     }
 
     /// The text of a file of the script; empty if it is not known.
@@ -160,7 +186,7 @@ impl Host {
         self.say_remark("", &format!("there is no namespace {namespace}"))?;
         self.noticing.notices.missing_namespaces.push(text);
         if self.page.is_none() {
-            self.effects.warn(place.clone(), Problem::new(format!("there is no namespace `{namespace}`")));
+            self.effects.add(place.clone(), Problem::new(format!("there is no namespace `{namespace}`")));
         }
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! Commands that failed unexpectedly.
 //!
-//! A failure is expected if the script checks the result (see `checked_results`), or if the script has broken something
+//! A failure is expected if the script checks the result (see `effects::results`), or if the script has broken something
 //! and the error is one of an unhealthy server. An unknown flag or a wrong name is an error even then.
 
 use simulation::session::{Exit, Nanos};
@@ -25,6 +25,17 @@ pub struct FailedCommand {
     pub at: Nanos,
     /// How often it has failed like this.
     pub times: u64,
+}
+
+impl FailedCommand {
+    /// `kubectl get pod db: exit code 1: Error from server (NotFound): …`
+    pub(crate) fn describe(&self) -> String {
+        let FailedCommand { command, code, message, times, .. } = self;
+        let often = if *times > 1 { format!(", {times} times") } else { String::new() };
+        let message = if message.is_empty() { String::new() } else { format!(": {message}") };
+        let command = command.split_once('\n').map_or_else(|| command.clone(), |(first, _)| format!("{first} …"));
+        format!("{command}: exit code {code}{often}{message}")
+    }
 }
 
 /// Whether the command failed. The exit codes of some, such as `diff`, are results.

@@ -4,18 +4,13 @@
 //! summary.
 //!
 //! * [`failed`] – commands.
-//! * `checked_results` – commands whose failure the script handles.
 //! * [`ignored`] – kinds and fields.
 
-pub(crate) mod checked_results;
 pub mod failed;
-
-use std::collections::BTreeMap;
 
 use simulation::assumptions::Assumptions;
 pub use simulation::ignored::{self, Ignored};
 
-use self::checked_results::CheckedResults;
 pub use self::failed::FailedCommand;
 
 /// The folder, among the files of a run, of those that commands have written.
@@ -40,6 +35,17 @@ pub struct Notices {
 }
 
 impl Notices {
+    /// Adds a failed command, or counts its repetition.
+    pub(super) fn add_failed(&mut self, new: FailedCommand) {
+        let is_same = |known: &&mut FailedCommand| {
+            known.place == new.place && known.code == new.code && known.message == new.message
+        };
+        match self.failed.iter_mut().find(is_same) {
+            Some(known) => known.times += 1,
+            None => self.failed.push(new),
+        }
+    }
+
     /// Adds a kind or a field. The fields of an object make one entry.
     pub(super) fn add_ignored(&mut self, part: Ignored) {
         let has_fields = |last: &&mut Ignored| last.object == part.object && last.missing.is_empty();
@@ -51,13 +57,7 @@ impl Notices {
 
     /// The notices as lines for people, with a heading for the first line of each kind and none for the rest.
     pub fn lines(&self) -> Vec<(&'static str, String)> {
-        let failed = self.failed.iter().map(|command| {
-            let FailedCommand { command, code, message, place, times, .. } = command;
-            let often = if *times > 1 { format!(", {times} times") } else { String::new() };
-            let message = if message.is_empty() { String::new() } else { format!(": {message}") };
-            let command = command.split_once('\n').map_or_else(|| command.clone(), |(first, _)| format!("{first} …"));
-            format!("{}:{}: {command}: exit code {code}{often}{message}", place.file, place.line)
-        });
+        let failed = self.failed.iter().map(|it| format!("{}:{}: {}", it.place.file, it.place.line, it.describe()));
         let assumed = |of_manifest: bool| {
             let all = self.assumptions.all().iter().filter(|one| one.is_of_manifest() == of_manifest);
             all.cloned().collect::<Assumptions>().lines()
@@ -89,8 +89,6 @@ fn first_of(mut lines: Vec<String>) -> Vec<String> {
 #[derive(Default)]
 pub(super) struct Noticing {
     pub notices: Notices,
-    /// The commands whose results the script checks, by file.
-    pub checked: BTreeMap<String, CheckedResults>,
     /// The command lines whose recordings do not fit.
     pub stale: Vec<String>,
 }

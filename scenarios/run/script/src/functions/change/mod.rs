@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use simulation::findings::change::Objection;
 use simulation::session::{Exit, Nanos, ProcessId, Session};
 
-use super::effects::warn_of_refusal;
+use super::effects::add_refusal;
 use super::{Call, Chapter, Function, Receiver, Returns};
 use crate::convert::{to_json, to_script};
 use crate::drive::{pass_to, pass_until_exit};
@@ -62,7 +62,7 @@ fn apply_change(call: &Call<'_>) -> Fallible<Dynamic> {
     let objections = ::change::apply(&change, &mut InScript(call))?;
     let problems = Vec::from_iter(objections.iter().map(describe));
     if let Some(problem) = problems.first() {
-        warn_of_refusal(call, &format!("failed: {problem}"));
+        add_refusal(call, &format!("failed: {problem}"));
     }
 
     let mut host = borrow(call.host);
