@@ -126,11 +126,8 @@ impl Check<'_> {
     fn compare_snapshot(&mut self, mut run: Run, stored: Result<Option<Stored>, Failure>) -> Result<Verdict, Failure> {
         // The cluster runs on for the snapshot, which is incomplete after a signal.
         run.session.iter_mut().for_each(|session| session.set_interrupt(self.options.interrupt.clone()));
-        let mut new = Box::new(Snapshot::of(&mut run, &self.options));
+        let new = Box::new(Snapshot::of(&mut run, &self.options));
         let run = self.healthy(run)?;
-        if let Ok(Some(stored)) = &stored {
-            stored.keep_outputs_in(&mut new, &run, &self.options);
-        }
 
         if self.update {
             // An unreadable snapshot, for example after a merge conflict, is replaced.
@@ -150,7 +147,7 @@ impl Check<'_> {
         let Some(difference) = stored.compare(&new, &run, &self.options) else {
             let path = self.test.path.to_text();
             let warning = |line| format!("{path}: not compared, because other pods were on the node: {line}");
-            self.trial.warnings.extend(stored.list_excused(&new).into_iter().map(warning));
+            self.trial.warnings.extend(stored.list_excused(&new, &run, &self.options).into_iter().map(warning));
             return Ok(if stored.has_older_format() { Verdict::PassedOld } else { Verdict::Passed });
         };
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use super::command_line::{self, Effect};
+use super::command_line::{self, Effect, Meaning};
 use super::step::{Entry, Exit, Fact, Severity, Step};
 
 /// The steps of the new run that are compared with those of the snapshot.
@@ -17,7 +17,7 @@ pub(super) fn leave_out(before: &[Step], now: &[Step]) -> Vec<Step> {
     for whole in now {
         let mut step = whole.clone();
         let commanded = added.remove_commands(&mut step);
-        let only_reads = step.commands().all(|command| command_line::effect(&command.line) == Effect::Reads);
+        let only_reads = step.commands().all(|command| Meaning::of(&command.line).effect == Effect::Reads);
         let is_extra = !commanded.is_empty() && only_reads && !step.has_action;
         disturbed.extend(commanded);
         added.remove_paths(&mut step);

@@ -2,7 +2,7 @@
 
 use script::Run;
 
-use super::command_line;
+use super::command_line::Meaning;
 use super::outcome::Outcome;
 use super::report::{error_of, quoted, shortened};
 use super::step::Severity;
@@ -15,7 +15,7 @@ pub fn causes(run: &Run) -> Vec<String> {
     let account = session.account();
     let end = run.checks.failed.first().map_or(account.end, |check| check.at.min(account.end));
 
-    let failed = account.failed_commands.iter().find(|it| it.ended <= end && command_line::applies(&it.line));
+    let failed = account.failed_commands.iter().find(|it| it.ended <= end && Meaning::of(&it.line).applies());
     let refusal = failed.and_then(|failed| {
         Some(format!("{} failed: {}", quoted(&failed.line), error_of(failed.error.as_ref()?.lines())?))
     });

@@ -36,15 +36,6 @@ pub(super) fn remove_count(line: &str) -> &str {
     line.rsplit_once("  (×").map_or(line, |(line, _)| line)
 }
 
-/// Whether a command prints changes continuously.
-pub(super) fn follows(command: &str) -> bool {
-    let mut words = command.lines().next().unwrap_or_default().split_whitespace();
-    match words.next() {
-        Some("kubectl") => words.any(|word| word == "-w" || word.starts_with("--watch")),
-        _ => words.any(|word| word == "watch" || word == "keep-alive"),
-    }
-}
-
 fn is_header(cell: &str) -> bool {
     cell.chars().any(char::is_uppercase) && !cell.chars().any(char::is_lowercase)
 }

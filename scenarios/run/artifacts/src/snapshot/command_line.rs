@@ -1,52 +1,92 @@
 //! What a command line does, as far as a snapshot has to know it.
 
-/// Flags that may come before the verb, with a value in the next word.
-const GLOBAL_FLAGS: [&str; 9] = [
-    "-n",
-    "--namespace",
-    "--context",
-    "--kubeconfig",
-    "--as",
-    "--as-group",
-    "--user",
-    "--request-timeout",
-    "--endpoints",
-];
+use simulation::commands::{self, Command, Effect as Asked};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// What decides where a command's step begins, and which lines of its output are kept.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Meaning {
+    pub effect: Effect,
+    /// The verb of the last kubectl; empty for other programs.
+    pub verb: String,
+    /// Whether it may print lines such as `service/web created`.
+    pub confirms: bool,
+    /// Whether it prints changes continuously.
+    pub follows: bool,
+    /// Whether it asks for an output format other than the usual table.
+    pub has_format: bool,
+    /// Whether it is `kubectl set image`.
+    pub sets_image: bool,
+}
+
+/// Of the commands in one line, the greatest effect counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Effect {
+    #[default]
     Reads,
     Waits,
     /// `cordon`, `uncordon`.
     Cordons,
-    Drains,
     /// Also whatever is not known.
     Changes,
+    Drains,
 }
 
-pub(super) fn effect(line: &str) -> Effect {
-    let is_compound = ["&&", ";", "| kubectl", "xargs"].iter().any(|sign| line.contains(sign));
-    match operands(line).as_slice() {
-        ["kubectl", "drain", ..] => Effect::Drains,
-        _ if is_compound => Effect::Changes,
-        ["kubectl", "cordon" | "uncordon", ..] => Effect::Cordons,
-        ["kubectl", "wait", ..] | ["kubectl", "rollout", "status", ..] | ["sleep", ..] => Effect::Waits,
-        ["kubectl", "get" | "describe" | "logs" | "events" | "top" | "explain" | "diff" | "version", ..]
-        | ["kubectl", "api-resources" | "api-versions" | "cluster-info" | "config" | "kustomize", ..]
-        | ["kubectl", "rollout", "history", ..]
-        | ["kubectl", "auth", "can-i" | "whoami", ..]
-        | ["etcdctl", "get" | "watch" | "endpoint", ..]
-        | ["etcdctl", _, "list", ..]
-        | ["curl" | "ls", ..] => Effect::Reads,
+impl Meaning {
+    pub fn of(line: &str) -> Meaning {
+        let all = commands::describe_all(line);
+        let known = Vec::from_iter(all.iter().filter(|command| !command.verb.is_empty()));
+        let kubectl = known.iter().rfind(|command| command.is_kubectl());
+        let first_word = line.split_whitespace().next().unwrap_or(line);
+        let effect = known.iter().map(|it| read_effect(it)).fold(read_outer_effect(line, first_word), Effect::max);
+
+        let watches = |it: &&Command| it.has("watch") || it.has("watch-only") || it.is_endless && !it.is_kubectl();
+        let has_format = |it: &&Command| {
+            it.flag("output").is_some_and(|format| format != "wide") || it.has("raw") || it.has("template")
+        };
+        Meaning {
+            effect,
+            verb: kubectl.map_or_else(String::new, |command| command.verb.clone()),
+            confirms: effect != Effect::Reads || known.iter().any(|command| command.has("dry-run")),
+            follows: first_word == "watch" || known.iter().any(watches),
+            has_format: kubectl.is_some_and(has_format),
+            sets_image: known.iter().any(|command| command.name() == "set image"),
+        }
+    }
+
+    /// Whether it sends manifests, whose order must not matter.
+    pub fn applies(&self) -> bool {
+        matches!(self.verb.as_str(), "apply" | "create" | "replace" | "delete")
+    }
+
+    /// Whether it passes on the user's data, which may look like a message of kubectl.
+    pub fn prints_any_text(&self) -> bool {
+        matches!(self.verb.as_str(), "logs" | "exec" | "get")
+    }
+
+    pub fn prints_table(&self) -> bool {
+        matches!(self.verb.as_str(), "get" | "events") && !self.has_format
+    }
+}
+
+fn read_effect(command: &Command) -> Effect {
+    match command.effect {
+        Asked::Local | Asked::Reads => Effect::Reads,
+        Asked::Waits => Effect::Waits,
+        Asked::Drains => Effect::Drains,
+        _ if matches!(command.verb.as_str(), "cordon" | "uncordon") => Effect::Cordons,
         _ => Effect::Changes,
     }
 }
 
-/// The verb of a kubectl; empty for other programs.
-pub(super) fn verb(line: &str) -> &str {
-    let operands = operands(line);
-    let verb = operands.iter().rposition(|word| *word == "kubectl").and_then(|place| operands.get(place + 1));
-    verb.copied().unwrap_or_default()
+/// What a line does besides its runs of kubectl and etcdctl. The later stages of a pipe are taken for filters.
+fn read_outer_effect(line: &str, first_word: &str) -> Effect {
+    match first_word {
+        _ if line.contains("&&") || line.contains(';') => Effect::Changes,
+        "sleep" => Effect::Waits,
+        "curl" | "ls" => Effect::Reads,
+        program if commands::describe(program, &[]).effect == Asked::Local => Effect::Reads,
+        _ => Effect::Changes,
+    }
 }
 
 /// Whether a word is like `deployment/web`.
@@ -55,21 +95,15 @@ pub(super) fn is_workload(word: &str) -> bool {
 }
 
 /// The only workload that it names, and its namespace.
-pub(super) fn find_workload(line: &str) -> Option<(&str, &str)> {
-    let words = line.split([' ', '=']);
-    let [workload] = Vec::from_iter(words.clone().filter(|word| is_workload(word)))[..] else { return None };
-    let namespace = words.skip_while(|word| !matches!(*word, "-n" | "--namespace")).nth(1);
-    Some((workload, namespace.unwrap_or("default")))
-}
-
-/// Whether it sends manifests, whose order must not matter.
-pub(super) fn applies(line: &str) -> bool {
-    matches!(verb(line), "apply" | "create" | "replace" | "delete")
-}
-
-/// Whether it passes on the user's data, which may look like a message of kubectl.
-pub(super) fn prints_any_text(line: &str) -> bool {
-    matches!(verb(line), "logs" | "exec" | "get")
+pub(super) fn find_workload(line: &str) -> Option<(String, String)> {
+    let mut found = Vec::new();
+    for command in commands::describe_kubectl(line) {
+        let namespace = command.namespace.as_deref().unwrap_or("default");
+        // A flag may name one too, as in `--from=cronjob/report`.
+        let words = command.operands.iter().chain(command.flags.values().flatten());
+        found.extend(words.filter(|word| is_workload(word)).map(|word| (word.clone(), namespace.to_owned())));
+    }
+    if found.len() == 1 { found.pop() } else { None }
 }
 
 /// Whether its output has the counters of etcd, or metrics.
@@ -92,13 +126,6 @@ pub(super) fn prints_only_random(line: &str) -> bool {
     !line.contains([';', '&', '|', '\n']) && ["uuidgen", "openssl rand "].iter().any(|name| program.starts_with(name))
 }
 
-/// Whether it asks for an output format other than the usual table.
-pub(super) fn has_format(line: &str) -> bool {
-    let mut words = line.split('|').next().unwrap_or_default().split_whitespace();
-    !words.clone().any(|word| word.ends_with("wide"))
-        && words.any(|word| ["-o", "--output", "--raw", "--template"].iter().any(|flag| word.starts_with(flag)))
-}
-
 /// The line without the number of a job in the background.
 pub(super) fn without_job(line: &str) -> String {
     let job = line.split_once(" &   [").and_then(|(command, rest)| Some((command, rest.split_once(']')?.1)));
@@ -108,19 +135,5 @@ pub(super) fn without_job(line: &str) -> String {
 /// The line without a manifest in a here-document. It counts by its outcome, like one in a file.
 pub(super) fn without_manifest(line: &str) -> &str {
     let Some((first, rest)) = line.split_once('\n') else { return line };
-    if first.contains("<<") && (applies(first) || rest.contains("apiVersion")) { first } else { line }
-}
-
-/// The words of the first line that are no flags.
-fn operands(line: &str) -> Vec<&str> {
-    let mut words = line.lines().next().unwrap_or_default().split_whitespace();
-    let mut operands = Vec::new();
-    while let Some(word) = words.next() {
-        if GLOBAL_FLAGS.contains(&word) {
-            words.next();
-        } else if !word.starts_with('-') {
-            operands.push(word);
-        }
-    }
-    operands
+    if first.contains("<<") && (Meaning::of(first).applies() || rest.contains("apiVersion")) { first } else { line }
 }

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use similar::{Algorithm, capture_diff_slices};
 use wavetank_reports::account::Reason;
 
-use super::command_line::{self, Effect};
+use super::command_line::{self, Effect, Meaning};
 use super::report::{Difference, changed_exit, changed_lines, error_of, quoted, shortened};
 use super::step::{Command, Entry, Exit, Fact, Severity, Step};
+use super::text::NOT_STORED;
 use super::{braces, outcome, output};
 
 struct Change {
@@ -112,12 +113,15 @@ fn compared_entries(steps: &[Step]) -> Vec<(usize, &Entry)> {
 /// What a step is named after: the action that most likely has caused its outcome.
 fn main_action(step: &Step) -> Option<&Entry> {
     let weight = |entry: &Entry| match entry {
-        Entry::Command(command) => match command_line::effect(&command.line) {
-            Effect::Reads | Effect::Waits => None,
-            Effect::Drains => Some(0),
-            Effect::Changes if command_line::verb(&command.line) != "create" => Some(1),
-            Effect::Changes | Effect::Cordons => Some(2),
-        },
+        Entry::Command(command) => {
+            let meaning = Meaning::of(&command.line);
+            match meaning.effect {
+                Effect::Reads | Effect::Waits => None,
+                Effect::Drains => Some(0),
+                Effect::Changes if meaning.verb != "create" => Some(1),
+                Effect::Changes | Effect::Cordons => Some(2),
+            }
+        }
         Entry::Action(text) => Some(if text.starts_with("traffic ") { 3 } else { 1 }),
         Entry::Mark(_) | Entry::Value { .. } => None,
     };
@@ -186,6 +190,15 @@ fn other_entry(before: Option<&Entry>, now: Option<&Entry>) -> Change {
 /// Compares two runs of a command. It may confirm more objects than before.
 fn commands(before: &Command, now: &Command, context: &str) -> Vec<Change> {
     let name = quoted(&now.line);
+    if before.is_output_stored != now.is_output_stored && before.exit == now.exit {
+        let (sentence, lines) = if now.is_output_stored {
+            (format!("the snapshot does not have the output of {name} yet"), changed_lines(&[NOT_STORED], &[]))
+        } else {
+            (format!("the output of {name} is no longer stored"), changed_lines(&[], &[NOT_STORED]))
+        };
+        return vec![Change { rank: Rank::Output, sentence, cause: None, lines, context: context.to_owned() }];
+    }
+
     let (old_objects, old) = split_output(before);
     let (new_objects, new) = split_output(now);
     let missing = Vec::from_iter(old_objects.difference(&new_objects).cloned());
@@ -195,11 +208,12 @@ fn commands(before: &Command, now: &Command, context: &str) -> Vec<Change> {
         lines.extend(changed_lines(&old, &new));
     }
 
-    let is_action = matches!(command_line::effect(&now.line), Effect::Changes | Effect::Cordons);
+    let meaning = Meaning::of(&now.line);
+    let is_action = matches!(meaning.effect, Effect::Changes | Effect::Cordons);
     let (rank, sentence) = if let Some(sentence) = changed_exit(&now.line, before.exit, now.exit) {
         lines.extend(changed_lines(&[exit(before)], &[exit(now)]));
         // These fail because of the pods that they use.
-        let is_cause = is_action && !matches!(command_line::verb(&now.line), "exec" | "run" | "");
+        let is_cause = is_action && !matches!(meaning.verb.as_str(), "exec" | "run" | "");
         (if is_cause { Rank::Command } else { Rank::FailedWait }, sentence)
     } else if !missing.is_empty() {
         let missing = Reason::names(missing.iter().map(|line| format!("`{line}`")));
@@ -223,7 +237,7 @@ fn exit(command: &Command) -> String {
 
 /// The confirmations of a command, and its other lines.
 fn split_output(command: &Command) -> (BTreeSet<String>, Vec<&str>) {
-    let confirms = command_line::effect(&command.line) != Effect::Reads;
+    let confirms = Meaning::of(&command.line).confirms;
     let (confirmations, rest): (Vec<&str>, Vec<&str>) =
         command.output.iter().map(String::as_str).partition(|line| confirms && output::confirmed(line).is_some());
     (confirmations.into_iter().flat_map(braces::unfold).collect(), rest)
@@ -238,9 +252,9 @@ fn known_objects(steps: &[Step]) -> BTreeSet<String> {
         confirmations.filter_map(|line| output::confirmed(&line)).filter(|it| !described.contains(it.as_str()));
     let mut known = BTreeSet::from_iter(others.map(|object| in_any_namespace(&object)));
 
-    // A Service that selects the workload of its own name has no line, and no confirmation if the script reads them.
+    // A Service that selects the workload of its own name has no line, and no confirmation if that is not stored.
     let lacks_confirmations =
-        steps.iter().flat_map(Step::commands).any(|it| command_line::applies(&it.line) && it.output.is_empty());
+        steps.iter().flat_map(Step::commands).any(|it| it.output.is_empty() && Meaning::of(&it.line).applies());
     for fact in facts {
         known.insert(fact.subject.clone());
         if lacks_confirmations && command_line::is_workload(&fact.subject) {
@@ -310,7 +324,7 @@ fn of_subject(mut before: Vec<&Fact>, mut now: Vec<&Fact>, action: Option<&Entry
     })
 }
 
-/// Compares the times of a subject's lines, whose texts are the same in both runs.
+/// Compares the times and shares of a subject's lines, whose texts are the same in both runs.
 fn compare_times(before: &[&Fact], now: &[&Fact], when: &str, context: String) -> Option<Change> {
     for (old, new) in paired(before, now, |fact| outcome::without_chance(&fact.text)) {
         let Some((old, new)) = old.zip(new) else { continue };
@@ -321,7 +335,7 @@ fn compare_times(before: &[&Fact], now: &[&Fact], when: &str, context: String) -
         return Some(Change {
             rank: Rank::Outcome(Severity::Gap, new.service.is_some()),
             sentence: format!("{} {when}: {}", new.subject, change.describe()),
-            cause: if change.is_longer() { cause.cloned() } else { None },
+            cause: if change.is_worse() { cause.cloned() } else { None },
             lines: changed_lines(&[old.line()], &[new.line()]),
             context,
         });

@@ -8,7 +8,7 @@
 //!   print.
 //! * `text` – the file format; `stored` – the file beside a script.
 //! * `compare`, `report` – the differences between two snapshots; `added` – the part of them that comes from a new
-//!   workload.
+//!   workload; `times`, `shares` – the measures that are compared with a tolerance.
 //! * `rewording`, `patterns` – match the masks of a stored snapshot with the values of a run.
 //! * `older` – files of earlier formats, with all rules that hold only for them. Only `stored` calls it.
 
@@ -26,6 +26,7 @@ mod output;
 mod patterns;
 mod report;
 mod rewording;
+mod shares;
 mod step;
 mod stored;
 mod text;
@@ -34,6 +35,7 @@ mod times;
 use script::{Options, Run};
 
 pub use self::causes::causes;
+use self::outcome::Filing;
 pub use self::outcome::{outcome_text, write_canonical_outcome};
 pub use self::report::Difference;
 use self::step::Step;
@@ -66,7 +68,8 @@ impl Snapshot {
             session.settle();
             run.outline.record_generated(session.world());
         }
-        let steps = of_run::steps(run, options, &run.outline.attempts, output::mark);
+        let filing = Filing::ByCause(of_run::list_faults(run));
+        let steps = of_run::steps(run, options, &run.outline.attempts, output::mark, &filing);
         Snapshot { made: Made::of(run, options), steps }
     }
 

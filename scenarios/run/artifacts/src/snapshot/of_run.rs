@@ -9,27 +9,35 @@ use script::{Options, Run};
 use simulation::session::Session;
 use wavetank_reports::account::Nanos;
 
-use super::command_line::{self, Effect};
+use super::command_line::{self, Effect, Meaning};
 use super::masks::{self, Masks, hide};
-use super::outcome::Outcome;
+use super::outcome::{Filing, Outcome};
 use super::output;
 use super::step::{Command, Entry, Exit, Original, Step};
 
 /// The tag or digest in `kubectl set image`.
 static TAG: LazyLock<Regex> = LazyLock::new(|| masks::compile(r#"=(?:\S*/)?[^\s/:@]+[:@]([^\s/'"]+)"#));
 
-/// Given a command and its output, returns the lines to keep with marks around their generated values.
-pub(super) type MarkOutput = fn(&str, &str, &Masks<'_>) -> Vec<String>;
+/// What differs between the versions of snapshots.
+#[derive(Clone, Copy)]
+pub(super) struct Form {
+    pub read_meaning: fn(&str) -> Meaning,
+    /// Given a command and its output, returns the lines to keep with marks around their generated values.
+    pub mark_output: fn(&str, &Meaning, &str, &Masks<'_>) -> Vec<String>,
+}
+
+pub(super) const CURRENT: Form = Form { read_meaning: Meaning::of, mark_output: output::mark };
 
 /// Of the commands in `attempts`, only those of a wait's last attempt are kept.
 pub(super) fn steps(
     run: &Run,
     options: &Options,
     attempts: &BTreeMap<usize, Attempted>,
-    mark_output: MarkOutput,
+    form: Form,
+    filing: &Filing,
 ) -> Vec<Step> {
     let account = run.session.as_ref().map(Session::account).unwrap_or_default();
-    let origins = Origins::of(run, options, account.nodes.keys(), mark_output);
+    let origins = Origins::of(run, options, account.nodes.keys(), form);
 
     let mut division = Division { steps: vec![Step::default()], starts: vec![0], ..Division::default() };
     for part in &run.outline.parts {
@@ -38,7 +46,7 @@ pub(super) fn steps(
             continue;
         }
         let (entry, original) = origins.entry(run, &part.item);
-        let effect = effect(&part.item, &entry);
+        let effect = effect(&part.item, &entry, &original);
         if !part.is_in_copy {
             // Count every attempt of a poll as a wait, so that the number of attempts does not change where steps
             // begin.
@@ -55,7 +63,8 @@ pub(super) fn steps(
     }
 
     let world = run.session.as_ref().map(Session::world);
-    let facts = Outcome::new(&account, &division.starts, account.end, world).facts(&|text| origins.masks.mark(text));
+    let outcome = Outcome::with_filing(&account, &division.starts, account.end, world, filing);
+    let facts = outcome.facts(&|text| origins.masks.mark(text));
     let steps = division.steps.into_iter().zip(facts).map(|(step, facts)| Step { facts, ..step });
     let mut steps = Vec::from_iter(steps.filter(|step| *step != Step::default()));
     if let Some(last) = steps.last_mut() {
@@ -67,15 +76,21 @@ pub(super) fn steps(
     steps
 }
 
+/// When faults and other actions have begun. The account lacks those without an end, such as a killed container.
+pub(super) fn list_faults(run: &Run) -> Vec<Nanos> {
+    let actions = run.outline.parts.iter().filter(|part| matches!(part.item, Item::Action { .. }) && !part.is_in_copy);
+    actions.map(|part| part.began).collect()
+}
+
 /// The text of the script with its modules and settings.
 pub(super) fn join_sources(run: &Run, options: &Options) -> String {
     let settings = options.settings.iter().map(|(_, value)| format!("\"{value}\""));
     Vec::from_iter(run.outline.sources.iter().cloned().chain(settings)).join("\n")
 }
 
-fn effect(item: &Item, entry: &Entry) -> Effect {
+fn effect(item: &Item, entry: &Entry, original: &Original) -> Effect {
     match entry {
-        Entry::Command(command) => command_line::effect(&command.line),
+        Entry::Command(_) => original.meaning.effect,
         // Requests that are under way belong to the step that has sent them.
         Entry::Action(_) if matches!(item, Item::Action { kind: ActionKind::EndOfTraffic, .. }) => Effect::Reads,
         Entry::Action(_) => Effect::Changes,
@@ -133,7 +148,7 @@ struct Origins<'a> {
     /// With its modules and settings.
     script: String,
     masks: Masks<'a>,
-    mark_output: MarkOutput,
+    form: Form,
     /// The nodes that the script does not name.
     unnamed_nodes: BTreeSet<String>,
     /// The workloads that it names, as `deployment/web`.
@@ -145,7 +160,7 @@ impl<'a> Origins<'a> {
         run: &'a Run,
         options: &Options,
         nodes: impl Iterator<Item = &'b String>,
-        mark_output: MarkOutput,
+        form: Form,
     ) -> Self {
         let script = join_sources(run, options);
         let masks = Masks::of(run, &script);
@@ -155,13 +170,14 @@ impl<'a> Origins<'a> {
         let unnamed_nodes = nodes.filter(|node| !named.contains(node.as_str())).cloned().collect();
         let words = script.split(|c| c != '/' && ends_name(c));
         let named_workloads = words.filter(|word| command_line::is_workload(word)).map(str::to_owned).collect();
-        Origins { script, masks, mark_output, unnamed_nodes, named_workloads }
+        Origins { script, masks, form, unnamed_nodes, named_workloads }
     }
 
     /// The line of a command and its workload, if the script has looked that up.
     fn find_looked_up(&self, entry: &Entry) -> Option<(String, String)> {
         let Entry::Command(command) = entry else { return None };
-        let subject = match command_line::find_workload(&command.line)? {
+        let (workload, namespace) = command_line::find_workload(&command.line)?;
+        let subject = match (workload.as_str(), namespace.as_str()) {
             (workload, _) if self.named_workloads.contains(workload) => return None,
             (workload, "default") => workload.to_owned(),
             (workload, namespace) => format!("{workload} ({namespace})"),
@@ -199,24 +215,26 @@ impl<'a> Origins<'a> {
         let typed = &run.commands[index];
         let line = command_line::without_job(&typed.line);
         let line = command_line::without_manifest(&line);
+        let meaning = (self.form.read_meaning)(line);
 
         let plain = Vec::from_iter(line.trim_end().lines().map(output::plain)).join("\n");
         let mut title = self.masks.mark(&self.without_nodes(&plain, line));
-        if line.contains("set image") {
+        if meaning.sets_image {
             // A tag that the script has not written is derived from the manifests, and changes with each release.
             let is_in_script =
                 |tag: &str| [format!(":{tag}"), format!("\"{tag}\"")].iter().any(|it| self.script.contains(it));
             title = masks::mark_groups(&TAG, &title, &is_in_script);
         }
-        let marked = (self.mark_output)(line, &typed.output, &self.masks);
+        let marked = (self.form.mark_output)(line, &meaning, &typed.output, &self.masks);
         let lines = marked.iter().map(|printed| self.without_nodes(printed.trim_end(), line)).collect();
-        let is_read = run.outline.read_commands.contains(&index);
-        let original = Original { title, lines, command: Some(index), is_read };
+        let is_output_stored = !run.outline.unstored_outputs.contains(&index);
+        let original = Original { title, lines, command: Some(index) };
 
         let command = Command {
             line: hide(&original.title),
             exit: typed.code.map_or(Exit::Running, Exit::Code),
-            output: if is_read { Vec::new() } else { output::reduce(line, original.hide_lines()) },
+            output: if is_output_stored { output::reduce(&original.meaning, original.hide_lines()) } else { Vec::new() },
+            is_output_stored,
         };
         (Entry::Command(command), original)
     }

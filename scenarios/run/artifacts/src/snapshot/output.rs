@@ -10,14 +10,12 @@ use regex::Regex;
 use sha2::{Digest, Sha256};
 
 use super::braces;
-use super::columns::{Reader, counted, follows};
-use super::command_line::{self, Effect};
+use super::columns::{Reader, counted};
+use super::command_line::{self, Meaning};
 use super::masks::{Masks, VALUE, compile, mark_groups};
 
 /// Of further lines only a digest is kept.
 pub(super) const MAX_LINES: usize = 300;
-/// Stands for an empty output that is compared although the script reads it.
-pub(super) const NO_OUTPUT: &str = "(no output)";
 
 static CONFIRMATION: LazyLock<Regex> = LazyLock::new(|| {
     compile(concat!(
@@ -40,33 +38,29 @@ static LOG_HEADER: LazyLock<Regex> =
     LazyLock::new(|| compile(r"[IWEF]([0-9]{4} [0-9:]{8}\.[0-9]{6} +[0-9]+) [a-z_]+\.go:[0-9]+\]"));
 
 /// The lines to keep of the output of `command`, with marks around their generated values.
-pub(super) fn mark(command: &str, output: &str, masks: &Masks<'_>) -> Vec<String> {
-    mark_recorded(command, output, masks).iter().map(|line| mark_groups(&LOG_HEADER, line, &|_| false)).collect()
+pub(super) fn mark(command: &str, meaning: &Meaning, output: &str, masks: &Masks<'_>) -> Vec<String> {
+    let lines = mark_recorded(command, meaning, output, masks);
+    lines.iter().map(|line| mark_groups(&LOG_HEADER, line, &|_| false)).collect()
 }
 
 /// The lines to keep, with marks around the values that `masks` knows.
-pub(super) fn mark_recorded(command: &str, output: &str, masks: &Masks<'_>) -> Vec<String> {
+pub(super) fn mark_recorded(command: &str, meaning: &Meaning, output: &str, masks: &Masks<'_>) -> Vec<String> {
     let has_counters = command_line::prints_counters(command);
-    let mut reader = Reader::new(command_line::verb(command) == "top", &str::to_owned);
-    select(command, output, &VALUE.to_string(), &mut |line| {
+    let mut reader = Reader::new(meaning.verb == "top", &str::to_owned);
+    select(meaning, output, &VALUE.to_string(), &mut |line| {
         let line = reader.masked(line);
         if has_counters { masks.mark_with_counters(&line) } else { masks.mark(&line) }
     })
 }
 
 /// The lines to keep, each as `mask` returns it. `restarts` is how the masked restarts of a pod begin.
-pub(super) fn select(command: &str, output: &str, restarts: &str, mask: &mut dyn FnMut(&str) -> String) -> Vec<String> {
-    let verb = command_line::verb(command);
-    let is_table = matches!(verb, "get" | "events") && !command_line::has_format(command);
-    let confirms = command_line::effect(command) != Effect::Reads;
-    let prints_any_text = command_line::prints_any_text(command);
-
+pub(super) fn select(meaning: &Meaning, output: &str, restarts: &str, mask: &mut dyn FnMut(&str) -> String) -> Vec<String> {
     let mut lines = Vec::new();
-    for line in output.lines().filter(|line| prints_any_text || !PROGRESS.is_match(line)) {
+    for line in output.lines().filter(|line| meaning.prints_any_text() || !PROGRESS.is_match(line)) {
         lines.extend(match mask(&plain(line)) {
-            line if verb == "drain" => of_drain(&line),
-            line if confirms && confirmed(&line).is_some() => Some(confirmation(&line)),
-            row if is_table => Some(as_back_off(&row, restarts)),
+            line if meaning.verb == "drain" => of_drain(&line),
+            line if meaning.confirms && confirmed(&line).is_some() => Some(confirmation(&line)),
+            row if meaning.prints_table() => Some(as_back_off(&row, restarts)),
             line => Some(line),
         });
     }
@@ -74,17 +68,17 @@ pub(super) fn select(command: &str, output: &str, restarts: &str, mask: &mut dyn
 }
 
 /// Brings the masked lines of a command into the form in which they are stored.
-pub(super) fn reduce(command: &str, mut lines: Vec<String>) -> Vec<String> {
-    let verb = command_line::verb(command);
+pub(super) fn reduce(meaning: &Meaning, mut lines: Vec<String>) -> Vec<String> {
+    let verb = meaning.verb.as_str();
     let mut confirmations = BTreeSet::new();
-    if command_line::effect(command) != Effect::Reads {
+    if meaning.confirms {
         confirmations.extend(lines.extract_if(.., |line| confirmed(line).is_some()));
     }
 
     let mut seen = BTreeSet::new();
-    let repeats = follows(command) || matches!(verb, "drain" | "wait");
+    let repeats = meaning.follows || matches!(verb, "drain" | "wait");
     lines.retain(|line| !(repeats || verb == "logs" && line.contains('…')) || seen.insert(line.clone()));
-    if command_line::applies(command) || verb == "wait" {
+    if meaning.applies() || verb == "wait" {
         let is_message = |line: &str| ["Warning: ", "Error from", "timed out"].iter().any(|it| line.starts_with(it));
         lines.chunk_by_mut(|one, next| is_message(one) && is_message(next)).for_each(<[String]>::sort);
     }

@@ -5,10 +5,9 @@
 use std::collections::BTreeSet;
 
 use super::compare::{paired, title};
-use super::output::{self, NO_OUTPUT};
 use super::patterns::Patterns;
 use super::step::{Command, Entry, Original, Step};
-use super::{braces, columns};
+use super::{braces, columns, output};
 
 /// How the masks of a stored snapshot match the values of a run.
 pub(super) trait Matching {
@@ -35,7 +34,7 @@ impl Matching for ByValue {
 /// The index of a step, and that of an entry in it.
 type Place = (usize, usize);
 
-/// The steps of the run in the form in which they are compared. They have an output only where the stored step has one.
+/// The steps of the run in the form in which they are compared.
 pub(super) fn reword(before: &[Step], now: &[Step], matching: &dyn Matching) -> Vec<Step> {
     let mut steps = now.to_vec();
     reword_titles(before, &mut steps, matching);
@@ -45,13 +44,9 @@ pub(super) fn reword(before: &[Step], now: &[Step], matching: &dyn Matching) -> 
         let Step { entries, originals, .. } = &mut steps[step];
         let original = &originals[&index];
         match (&before[stored_step].entries[stored_index], &mut entries[index]) {
-            (Entry::Command(stored), Entry::Command(command)) if !original.is_read || !stored.output.is_empty() => {
-                let line = command.line.clone();
-                let reduce = |lines| output::reduce(&line, lines);
+            (Entry::Command(stored), Entry::Command(command)) if command.is_output_stored => {
+                let reduce = |lines| output::reduce(&original.meaning, lines);
                 command.output = reword_lines(&stored.output, original, matching, &reduce);
-                if command.output.is_empty() && stored.output == [NO_OUTPUT] {
-                    command.output.clone_from(&stored.output);
-                }
             }
             (Entry::Value { lines: stored, .. }, Entry::Value { lines, .. }) => {
                 *lines = reword_lines(stored, original, matching, &output::limited);
@@ -60,30 +55,6 @@ pub(super) fn reword(before: &[Step], now: &[Step], matching: &dyn Matching) -> 
         }
     }
     steps
-}
-
-/// Adds the outputs that the script reads, where the stored steps have them.
-pub(super) fn keep_outputs(before: &[Step], now: &mut [Step], matching: &dyn Matching) {
-    let mut steps = now.to_vec();
-    reword_titles(before, &mut steps, matching);
-    for ((stored_step, stored_index), (step, index)) in pair_entries(before, &steps) {
-        if matches!(&before[stored_step].entries[stored_index], Entry::Command(stored) if !stored.output.is_empty()) {
-            keep_output(&mut now[step], index);
-        }
-    }
-}
-
-/// Adds the output of the entry at `index`, if it is a command whose output the script reads.
-pub(super) fn keep_output(step: &mut Step, index: usize) {
-    let original = &step.originals[&index];
-    if original.is_read
-        && let Entry::Command(command) = &mut step.entries[index]
-    {
-        command.output = output::reduce(&command.line, original.hide_lines());
-        if command.output.is_empty() {
-            command.output.push(NO_OUTPUT.to_owned());
-        }
-    }
 }
 
 fn reword_titles(before: &[Step], now: &mut [Step], matching: &dyn Matching) {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::command_line::Meaning;
 use super::masks::hide;
 use super::times::Times;
 
@@ -45,6 +46,8 @@ pub(super) struct Command {
     pub exit: Exit,
     /// The lines of its output that are kept.
     pub output: Vec<String>,
+    /// If not, `output` is empty.
+    pub is_output_stored: bool,
 }
 
 /// How a command ended.
@@ -62,8 +65,8 @@ pub(super) struct Original {
     pub lines: Vec<String>,
     /// The index in the run's commands.
     pub command: Option<usize>,
-    /// Whether it is a command whose output the script reads. Its entry then has no output.
-    pub is_read: bool,
+    /// Of a command, by the rules of the version in whose form the run is put.
+    pub meaning: Meaning,
 }
 
 /// One line of an outcome.

@@ -52,18 +52,10 @@ impl Stored {
     }
 
     /// For a run that passes: its lines with trouble that this snapshot lacks, and that another placement excuses.
-    pub fn list_excused(&self, now: &Snapshot) -> Vec<String> {
+    pub fn list_excused(&self, now: &Snapshot, run: &Run, options: &Options) -> Vec<String> {
         match &self.0 {
             Content::Current { snapshot, .. } => compare::list_excused(&snapshot.steps, &now.steps),
-            Content::Older(older) => compare::list_excused(older.steps(), &now.steps),
-        }
-    }
-
-    /// Adds the outputs to `now` that the script reads and that this snapshot has, so that they go on being compared.
-    pub fn keep_outputs_in(&self, now: &mut Snapshot, run: &Run, options: &Options) {
-        match &self.0 {
-            Content::Current { snapshot, .. } => rewording::keep_outputs(&snapshot.steps, &mut now.steps, &ByValue),
-            Content::Older(older) => older.keep_outputs_in(&mut now.steps, run, options),
+            Content::Older(older) => older.list_excused(run, options),
         }
     }
 

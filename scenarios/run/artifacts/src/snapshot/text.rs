@@ -10,6 +10,7 @@ pub(super) const HEAD: &str = "wavetank snapshot ";
 /// rule in `older`.
 pub(super) const VERSION: &str = "5";
 const RUNNING: &str = "still running";
+pub(super) const NOT_STORED: &str = "output not stored";
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReadError {
@@ -49,7 +50,14 @@ fn of_entry(entry: &Entry) -> Vec<String> {
         Entry::Command(Command { exit: Exit::Running, .. }) => Some(RUNNING.to_owned()),
         _ => None,
     };
-    title.lines().map(str::to_owned).chain(lines.iter().map(|line| format!("  {line}"))).chain(exit).collect()
+
+    let mut all = Vec::from_iter(title.lines().map(str::to_owned));
+    all.extend(lines.iter().map(|line| format!("  {line}")));
+    if matches!(entry, Entry::Command(command) if !command.is_output_stored) {
+        all.push(NOT_STORED.to_owned());
+    }
+    all.extend(exit);
+    all
 }
 
 /// Parses the lines after the first.
@@ -95,7 +103,12 @@ fn read_line(line: &str, blanks: usize, step: &mut Step) -> Option<()> {
         ("#", _) => step.entries.push(Entry::Mark(text)),
         ("!", _) => step.entries.push(Entry::Action(text)),
         ("@", _) => step.entries.push(Entry::Value { name: text, lines: Vec::new() }),
-        ("$", _) => step.entries.push(Entry::Command(Command { line: text, exit: Exit::Code(0), output: Vec::new() })),
+        ("$", _) => step.entries.push(Entry::Command(Command {
+            line: text,
+            exit: Exit::Code(0),
+            output: Vec::new(),
+            is_output_stored: true,
+        })),
         ("=>", _) => {
             for line in braces::unfold(rest) {
                 step.facts.push(Fact::parse(&line)?);
@@ -104,6 +117,7 @@ fn read_line(line: &str, blanks: usize, step: &mut Step) -> Option<()> {
         (">", Some(Entry::Command(command))) => command.line.extend(["\n", rest]),
         ("exit", Some(Entry::Command(command))) => command.exit = Exit::Code(rest.parse().ok()?),
         (_, Some(Entry::Command(command))) if line == RUNNING => command.exit = Exit::Running,
+        (_, Some(Entry::Command(command))) if line == NOT_STORED => command.is_output_stored = false,
         ("", Some(Entry::Command(Command { output: lines, .. }) | Entry::Value { lines, .. })) => {
             lines.resize(lines.len() + blanks, String::new());
             lines.push(rest.strip_prefix(' ')?.to_owned());

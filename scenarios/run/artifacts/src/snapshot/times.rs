@@ -7,6 +7,8 @@ use std::cmp::Ordering;
 use simulation::duration;
 use wavetank_reports::account::Nanos;
 
+use super::shares::Share;
+
 /// Begins a time that is compared with the tolerance.
 pub(super) const ABOUT: &str = "≈";
 
@@ -19,7 +21,11 @@ const MARGIN: Nanos = 20 * SECOND;
 
 /// How long the troubles of one line of an outcome have lasted, rounded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Times([Nanos; 3]);
+pub(super) struct Times {
+    lengths: [Nanos; 3],
+    /// Of the requests during [`Trouble::Losing`]. `None` is not compared.
+    share: Option<Share>,
+}
 
 #[derive(Clone, Copy)]
 pub(super) enum Trouble {
@@ -31,16 +37,20 @@ pub(super) enum Trouble {
     Losing,
 }
 
-/// One time of a line, in the snapshot and in the new run.
-pub(super) struct ChangedTime {
-    trouble: Trouble,
-    before: Nanos,
-    now: Nanos,
+/// One time or share of a line, in the snapshot and in the new run.
+pub(super) enum ChangedMeasure {
+    Time { trouble: Trouble, before: Nanos, now: Nanos },
+    Share { before: Share, now: Share },
 }
 
 impl Times {
     pub fn set(&mut self, trouble: Trouble, time: Nanos) {
-        self.0[trouble as usize] = if time < SHORTEST { 0 } else { round_time(time) };
+        self.lengths[trouble as usize] = if time < SHORTEST { 0 } else { round_time(time) };
+    }
+
+    /// Losses that are too short for a time get no share either.
+    pub fn set_share(&mut self, share: Option<Share>) {
+        self.share = share.filter(|_| self.get(Trouble::Losing) > 0);
     }
 
     /// Splits the times off the end of a stored line.
@@ -48,47 +58,64 @@ impl Times {
         let mut text = line;
         let mut times = Times::default();
         for trouble in [Trouble::Losing, Trouble::Down, Trouble::Short] {
-            if let Some((rest, time)) = text.rsplit_once(&format!(", {} {ABOUT}", trouble.words()))
+            if let Some((rest, last)) = text.rsplit_once(", ")
+                && let Some((share, time)) = last.split_once(&format!("{} {ABOUT}", trouble.words()))
                 && let Ok(time) = duration::parse(time)
+                && (share.is_empty() || Share::parse(share.trim_end()).is_some())
             {
-                times.0[trouble as usize] = time;
+                times.lengths[trouble as usize] = time;
+                times.share = times.share.or(Share::parse(share.trim_end()));
                 text = rest;
             }
         }
-        times.0[Trouble::Short as usize] = times.get(Trouble::Short).max(times.get(Trouble::Down));
+        times.lengths[Trouble::Short as usize] = times.get(Trouble::Short).max(times.get(Trouble::Down));
         (text, times)
     }
 
-    /// `, short for ≈6m, down for ≈1m`. A workload that is down is also short of pods, so equal times appear once.
+    /// `, short for ≈6m, down for ≈1m`, or `, ≈35% lost for ≈50s`. A workload that is down is also short of pods, so
+    /// equal times appear once.
     pub fn write(&self) -> String {
         let mut text = String::new();
         for trouble in [Trouble::Short, Trouble::Down, Trouble::Losing] {
             let is_implied = matches!(trouble, Trouble::Short) && self.get(trouble) == self.get(Trouble::Down);
             if self.get(trouble) > 0 && !is_implied {
-                text += &format!(", {} {}", trouble.words(), write_time(self.get(trouble)));
+                let share = self.share.filter(|_| matches!(trouble, Trouble::Losing));
+                let share = share.map_or_else(String::new, |share| share.write() + " ");
+                text += &format!(", {share}{} {}", trouble.words(), write_time(self.get(trouble)));
             }
         }
         text
     }
 
-    /// The gravest trouble whose time differs from the stored one. Pods that are displaced one after the other add up
-    /// their times, so the time for each must differ too. `displaced` has their numbers, before and now.
-    pub fn find_change(&self, stored: &Times, displaced: [usize; 2]) -> Option<ChangedTime> {
-        let [old_pods, new_pods] = displaced.map(|count| count.max(1) as Nanos);
+    /// The gravest measure that differs from the stored one. Displaced pods add up their times or their shares, so the
+    /// measure for each must differ too. `displaced` has their numbers, before and now.
+    pub fn find_change(&self, stored: &Times, displaced: [usize; 2]) -> Option<ChangedMeasure> {
+        let [old_pods, new_pods] = displaced.map(|count| count.max(1) as u64);
+        if let Some((before, now)) = stored.share.zip(self.share) {
+            // If the stored losses were shorter, their share comes from fewer requests.
+            let part = (100 * (stored.get(Trouble::Losing) / SECOND) / (self.get(Trouble::Losing) / SECOND)).min(100);
+            let requests = now.requests * part / 100;
+            let order = now.compare(before, requests);
+            let of_each = now.divide(new_pods).compare(before.divide(old_pods), requests);
+            if order.is_ne() && (old_pods == new_pods || order == of_each) {
+                return Some(ChangedMeasure::Share { before, now });
+            }
+        }
+
         for trouble in [Trouble::Losing, Trouble::Down, Trouble::Short] {
             let before = stored.get(trouble);
             let now = self.get(trouble);
             let order = compare_times(now, before);
             let of_each = if old_pods == new_pods { order } else { compare_times(now / new_pods, before / old_pods) };
             if order.is_ne() && order == of_each {
-                return Some(ChangedTime { trouble, before, now });
+                return Some(ChangedMeasure::Time { trouble, before, now });
             }
         }
         None
     }
 
     fn get(&self, trouble: Trouble) -> Nanos {
-        self.0[trouble as usize]
+        self.lengths[trouble as usize]
     }
 }
 
@@ -102,14 +129,23 @@ impl Trouble {
     }
 }
 
-impl ChangedTime {
-    pub fn is_longer(&self) -> bool {
-        self.now > self.before
+impl ChangedMeasure {
+    pub fn is_worse(&self) -> bool {
+        match *self {
+            ChangedMeasure::Time { before, now, .. } => now > before,
+            ChangedMeasure::Share { before, now } => now.percent > before.percent,
+        }
     }
 
     /// `no pod is available for ≈4m; before: for ≈30s`
     pub fn describe(&self) -> String {
-        let what = match self.trouble {
+        let (trouble, before, now) = match *self {
+            ChangedMeasure::Time { trouble, before, now } => (trouble, before, now),
+            ChangedMeasure::Share { before, now } => {
+                return format!("{} of the requests are lost; before: {}", now.write(), before.write());
+            }
+        };
+        let what = match trouble {
             Trouble::Short => "pods are missing",
             Trouble::Down => "no pod is available",
             Trouble::Losing => "requests are lost",
@@ -118,7 +154,7 @@ impl ChangedTime {
             0 => format!("less than {}", duration::text(SHORTEST)),
             _ => write_time(time),
         };
-        format!("{what} for {}; before: for {}", describe_time(self.now), describe_time(self.before))
+        format!("{what} for {}; before: for {}", describe_time(now), describe_time(before))
     }
 }
 
@@ -164,6 +200,27 @@ mod tests {
         }
         let both = [", short for ≈6m, down for ≈1m", ", short for ≈2h, down for ≈1m45s"];
         assert_eq!(written, ["", ", down for ≈30s", ", short for ≈6m", both[0], both[1]]);
+    }
+
+    #[test]
+    fn a_share_is_read_as_it_is_written_and_may_be_missing() {
+        let text = "some requests lost, in the end all: a node has no power";
+        for end in [", ≈35% lost for ≈50s", ", lost for ≈50s", ""] {
+            let line = format!("{text}{end}");
+            let (rest, times) = Times::split_off(&line);
+            assert_eq!((rest, times.write().as_str()), (text, end));
+        }
+    }
+
+    #[test]
+    fn a_share_that_grows_with_the_displaced_pods_is_no_change() {
+        let (_, stored) = Times::split_off("some requests lost, ≈25% lost for ≈50s");
+        let mut times = stored;
+        times.set_share(Some(Share::new(750, 1_000)));
+
+        assert!(times.find_change(&stored, [1, 3]).is_none());
+        let change = times.find_change(&stored, [1, 1]).unwrap();
+        assert_eq!(change.describe(), "≈75% of the requests are lost; before: ≈25%");
     }
 
     #[test]

@@ -3,11 +3,13 @@
 //! They hold other things than a current snapshot, so they cannot be converted without a run. Instead the run is put
 //! into their form. Nothing here runs for a test with a current snapshot.
 //!
-//! * `version_4` – lacks some warnings of kubectl.
+//! * `version_4` – lacks some outputs, some warnings of kubectl and shares, and files some losses a step too early.
 //! * `version_3` – also lacks times, has every output, and masks whatever looks generated.
 //! * `version_2` – has no steps, but the states that all objects went through.
 //! * `version_1` – a transcript and a trace, which are reduced to the content of version 2.
+//! * `command_line` – what all of them took a command to do.
 
+mod command_line;
 mod version_1;
 mod version_2;
 mod version_3;
@@ -19,10 +21,8 @@ use script::{Options, Run};
 
 pub(super) use self::version_1::{has_both_files, remove as remove_files_without_header, script_of};
 use self::version_2::StateWatcher;
-use super::rewording::{self, ByValue};
-use super::step::Step;
-use super::text::{self, ReadError};
-use super::{Difference, Made, Snapshot, report};
+use super::text::ReadError;
+use super::{Difference, Made, Snapshot, compare, report};
 
 #[derive(Clone, Debug)]
 pub(super) enum OlderSnapshot {
@@ -38,7 +38,7 @@ impl OlderSnapshot {
         match version {
             "2" => version_2::read(text).map(|(made, results)| Self::Version2(made, results)),
             "3" => version_3::read(text).map(Self::Version3),
-            "4" => text::read(text).map(Self::Version4),
+            "4" => version_4::read(text).map(Self::Version4),
             _ => Err(ReadError::UnknownVersion(version.to_owned())),
         }
     }
@@ -68,20 +68,9 @@ impl OlderSnapshot {
         Difference { made: report::made(&made, &now.made), ..difference }
     }
 
-    /// Empty for the versions without steps.
-    pub fn steps(&self) -> &[Step] {
-        match self {
-            Self::Version1(_) | Self::Version2(..) => &[],
-            Self::Version3(snapshot) | Self::Version4(snapshot) => &snapshot.steps,
-        }
-    }
-
-    pub fn keep_outputs_in(&self, now: &mut [Step], run: &Run, options: &Options) {
-        match self {
-            Self::Version1(files) => version_2::keep_outputs(&files.reduce(run).1, now, run),
-            Self::Version2(_, before) => version_2::keep_outputs(before, now, run),
-            Self::Version3(before) => version_3::keep_outputs(&before.steps, now, run, options),
-            Self::Version4(before) => rewording::keep_outputs(&before.steps, now, &ByValue),
-        }
+    /// As [`compare::list_excused`]. Empty for the versions without steps.
+    pub fn list_excused(&self, run: &Run, options: &Options) -> Vec<String> {
+        let (Self::Version3(before) | Self::Version4(before)) = self else { return Vec::new() };
+        compare::list_excused(&before.steps, &version_4::make_steps(run, options, &run.outline.attempts))
     }
 }

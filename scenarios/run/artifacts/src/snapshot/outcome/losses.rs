@@ -8,6 +8,7 @@ use wavetank_reports::account::{LossCause, LossError, LossReason, Nanos, Service
 
 use super::services::LAG;
 use super::{Outcome, SECOND, spans};
+use crate::snapshot::shares::Share;
 
 /// The losses of one stream in one step.
 #[derive(Clone, Debug, Default)]
@@ -37,6 +38,31 @@ impl Losses {
             end = end.max(Some(to));
         }
         time
+    }
+
+    /// The share of lost requests while requests were lost, so that it does not depend on the length of the step.
+    pub fn measure_share(&self, traffic: &Traffic) -> Option<Share> {
+        let counted = self.counts.iter().filter(|((occasion, _), _)| *occasion == Occasion::Other);
+        let lost: u64 = counted.map(|(_, count)| count).sum();
+        let mut periods = self.periods.clone();
+        periods.sort_unstable();
+
+        // Rare losses are far apart. Only a gap of many times their mean distance lies between two outages.
+        let length = periods.iter().map(|(_, to)| *to).max()? - periods.first()?.0;
+        let calm = Traffic::CALM.max(length.checked_div(lost)?.saturating_mul(10));
+        periods.dedup_by(|next, outage| {
+            let continues = next.0.saturating_sub(outage.1) < calm;
+            if continues {
+                outage.1 = outage.1.max(next.1);
+            }
+            continues
+        });
+
+        let mut served = 0;
+        for (from, to) in periods {
+            served += traffic.served_in(from..to)?.at_least;
+        }
+        Some(Share::new(lost, lost + served))
     }
 }
 

@@ -3,6 +3,7 @@
 
 mod canonical;
 mod cluster;
+mod later_losses;
 mod losses;
 mod names;
 mod obstacles;
@@ -22,6 +23,7 @@ pub use self::canonical::write_canonical_outcome;
 use self::names::KnownNames;
 pub(super) use self::obstacles::is_obstacle;
 use self::settings::Settings;
+pub(super) use self::spans::Filing;
 use self::spans::Span;
 pub(super) use self::traffic::{is_race, without_chance};
 use super::masks::hide;
@@ -62,10 +64,21 @@ fn write_steps(steps: &[(Nanos, String)], facts: Vec<Vec<Fact>>) -> String {
 impl<'a> Outcome<'a> {
     /// What happened after `last` is left out.
     pub fn new(account: &'a Account, starts: &[Nanos], last: Nanos, world: Option<&'a World>) -> Self {
+        let filing = Filing::ByCause(account.faults.iter().map(|fault| fault.began).collect());
+        Outcome::with_filing(account, starts, last, world, &filing)
+    }
+
+    pub fn with_filing(
+        account: &'a Account,
+        starts: &[Nanos],
+        last: Nanos,
+        world: Option<&'a World>,
+        filing: &Filing,
+    ) -> Self {
         let ends = starts.iter().skip(1).copied().chain([last + 1]);
         let steps = Vec::from_iter(starts.iter().zip(ends).map(|(start, end)| *start..end));
         let workloads =
-            account.workloads.iter().map(|it| (&it.subject, (it, spans::of(it, &steps, account)))).collect();
+            account.workloads.iter().map(|it| (&it.subject, (it, spans::of(it, &steps, account, filing)))).collect();
         Outcome { account, steps, workloads, world }
     }
 

@@ -42,7 +42,7 @@ impl Outcome<'_> {
     /// The workloads of a Service, each with its span of a step.
     pub(super) fn behind(&self, service: &Service, step: usize) -> Vec<(&Workload, &Span)> {
         let workloads = service.workloads.iter().filter_map(|subject| self.workloads.get(subject));
-        workloads.map(|(workload, spans)| (*workload, &spans[step])).collect()
+        workloads.map(|(workload, spans)| spans[step].without_later_losses(workload)).collect()
     }
 
     /// The displaced pods whose absence a Service may feel in a step.

@@ -1,4 +1,4 @@
-//! Whether a stream of requests has lost none, some or all of them in a step, for how long, and why.
+//! Whether a stream of requests has lost none, some or all of them in a step, for how long, which share, and why.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -8,7 +8,7 @@ use wavetank_reports::account::{Batches, LossCause, LossReason, Nanos, Service, 
 use super::losses::{Losses, Occasion, is_of_pod};
 use super::settings::Settings;
 use super::spans::Span;
-use super::{Facts, Outcome, SECOND, with_remark, workloads};
+use super::{Facts, Outcome, SECOND, obstacles, with_remark, workloads};
 use crate::snapshot::step::{Fact, Severity};
 use crate::snapshot::times::{Times, Trouble};
 
@@ -114,11 +114,12 @@ impl Outcome<'_> {
 
         let mut times = Times::default();
         times.set(Trouble::Losing, losses.measure_time(find_interval(traffic)));
+        times.set_share(losses.measure_share(traffic).filter(|_| served > 0));
         fact.times = Some(times);
 
         let Some(service) = service else { return Some(fact) };
         let behind = self.behind(service, step);
-        if behind.iter().any(|(workload, span)| workloads::awaits_retry(workload, span)) {
+        if behind.iter().any(|(workload, span)| span.awaits_retry(workload)) {
             fact.times = None;
         } else if times != Times::default() {
             let disturbed = self.disturbed(service, step);
@@ -137,6 +138,13 @@ impl Outcome<'_> {
                 fact.text += if settings.has("readinessProbe") { "" } else { NO_PROBE };
                 fact.remarks.extend([NO_HOOK, NO_PROBE].map(|words| (words.to_owned(), settings.of_lifecycle())));
             }
+        }
+
+        let has_crash_loop = behind.iter().any(|(workload, span)| obstacles::is_flapping(workload, span.last()));
+        if (has_crash_loop || is_race(&fact))
+            && let Some(times) = &mut fact.times
+        {
+            times.set_share(None);
         }
         Some(fact)
     }

@@ -14,10 +14,11 @@ impl Outcome<'_> {
         for (workload, spans) in self.workloads.values() {
             let mut known = Vec::new();
             for (step, span) in spans.iter().enumerate().filter(|(_, span)| !span.period.is_empty()) {
+                let (workload, span) = span.without_later_losses(workload);
                 let mut line = self.pods_in(workload, span);
                 let waits = self.waits(workload, span);
                 let texts = Vec::from_iter(waits.iter().map(|wait| wait.text.clone()));
-                let is_news = std::mem::replace(&mut known, texts) != known || has_rollout(workload, span);
+                let is_news = std::mem::replace(&mut known, texts) != known || span.has_rollout(workload);
 
                 let mut found = self.incidents(workload, span);
                 found.extend(waits.into_iter().filter(|_| is_news));
@@ -43,7 +44,7 @@ impl Outcome<'_> {
         let desired = workload.pods.at(last)?.desired.unwrap_or(1);
         let is_settled = is_settled(workload, last);
         let is_looping = obstacles::is_flapping(workload, last);
-        let has_rollout = has_rollout(workload, span);
+        let has_rollout = span.has_rollout(workload);
         let dip = dip(workload, span).filter(|_| !is_looping);
 
         let is_first = span.period.start == 0 && !is_system(&workload.subject);
@@ -52,7 +53,7 @@ impl Outcome<'_> {
         // A single pod on a drained node is always missing for a while, so only the length of that time is worth a
         // line.
         let is_routine = !has_changed && desired == 1 && is_evicted(workload, span);
-        let times = if is_looping || awaits_retry(workload, span) { None } else { measure_shortage(workload, span) };
+        let times = if is_looping || span.awaits_retry(workload) { None } else { measure_shortage(workload, span) };
         let is_silent =
             is_system(&workload.subject) || is_routine && (times.is_none() || workload.subject.is_per_node());
         if is_helper || !has_changed && (dip.is_none() || is_silent) {
@@ -103,7 +104,7 @@ impl Outcome<'_> {
             };
             remarks.push((format!(" of {desired} "), source));
         }
-        if has_rollout(workload, span) {
+        if span.has_rollout(workload) {
             remarks.push(("rollout complete".to_owned(), settings.of_readiness()));
             remarks.extend(fewest.map(|fewest| format!("fewest {fewest}")).zip(settings.of_strategy()));
         }
@@ -123,7 +124,7 @@ impl Outcome<'_> {
     pub(super) fn cause_of_dip(&self, workload: &Workload, span: &Span) -> Option<String> {
         let settings = self.settings(&workload.subject);
         match triggers(workload, span).next() {
-            Some(Reason::Deleted) if has_rollout(workload, span) => Some(with_remark(
+            Some(Reason::Deleted) if span.has_rollout(workload) => Some(with_remark(
                 "the rollout removes old pods before new ones are available".to_owned(),
                 settings.and_then(|settings| settings.of_strategy()),
             )),
@@ -145,11 +146,6 @@ pub(super) fn triggers<'a>(workload: &'a Workload, span: &Span) -> impl Iterator
 
 fn is_evicted(workload: &Workload, span: &Span) -> bool {
     triggers(workload, span).any(|reason| matches!(reason, Reason::Evicted { .. }))
-}
-
-fn has_rollout(workload: &Workload, span: &Span) -> bool {
-    spans::template_changes(workload, span.last())
-        > spans::template_changes(workload, span.period.start.saturating_sub(1))
 }
 
 fn state_before(workload: &Workload, start: Nanos) -> Option<String> {
@@ -183,7 +179,7 @@ fn state(workload: &Workload, at: Nanos) -> Option<String> {
 }
 
 /// Whether the current template has never been rolled out completely.
-fn is_rolling(workload: &Workload, at: Nanos) -> bool {
+pub(super) fn is_rolling(workload: &Workload, at: Nanos) -> bool {
     let current = spans::template_changes(workload, at);
     let changes = workload.rollout.changes_in(0..at + 1).iter().rev();
     let mut own = changes.take_while(|(_, rollout)| rollout.template_changes == current);
@@ -196,17 +192,16 @@ fn dip(workload: &Workload, span: &Span) -> Option<i64> {
     let first = changes.partition_point(|(at, _)| *at < span.period.start).saturating_sub(1);
     let last = changes.last().filter(|_| workload.subject.kind != "Job")?.1;
 
-    let losses = changes[first..].windows(2).filter(|pair| pair[1].1.available < pair[0].1.available);
-    let below_desired = losses.map(|pair| pair[1].1).filter(|pods| pods.desired.is_none() || pods.is_short());
-    below_desired.map(|pods| pods.available).min().filter(|fewest| *fewest < last.desired.unwrap_or(last.available))
-}
+    let falls = changes[first..].windows(2).filter(|pair| pair[1].1.available < pair[0].1.available);
+    let mut after_losses = Vec::from_iter(falls.map(|pair| pair[1].1));
+    for (at, count) in span.list_node_losses(workload).range(span.period.start..) {
+        // If more pods are missing than were lost, the number is that of a start.
+        let is_explained = |pods: &Pods| pods.desired.is_some_and(|desired| pods.available + count >= desired);
+        after_losses.extend(workload.pods.at(*at).copied().filter(is_explained));
+    }
 
-/// Whether pods are still stuck from an earlier step, and no rollout replaces them. After a repair, they wait for the
-/// end of a back-off that doubles, so chance decides whether that takes seconds or minutes.
-pub(super) fn awaits_retry(workload: &Workload, span: &Span) -> bool {
-    let Some(before) = span.period.start.checked_sub(1) else { return false };
-    let is_stuck = !is_settled(workload, before) && obstacles::is_stuck(workload, before);
-    (is_stuck || obstacles::is_flapping(workload, before)) && !has_rollout(workload, span)
+    let below_desired = after_losses.iter().filter(|pods| pods.desired.is_none() || pods.is_short());
+    below_desired.map(|pods| pods.available).min().filter(|fewest| *fewest < last.desired.unwrap_or(last.available))
 }
 
 /// How long pods were missing after a loss, also one of an earlier step. A start and a scale-up are no losses.
@@ -219,15 +214,23 @@ fn measure_shortage(workload: &Workload, span: &Span) -> Option<Times> {
     let earlier = &changes[..changes.partition_point(|(at, _)| *at <= span.period.start)];
     let since = earlier.iter().rfind(|(_, pods)| !pods.is_short()).map_or(0, |(at, _)| *at);
 
+    let node_losses = span.list_node_losses(workload);
     let mut before: Option<&Pods> = None;
     let mut has_lost = false;
     let mut short = 0;
     let mut down = 0;
     for (period, pods) in workload.pods.during(since..span.period.end) {
-        has_lost = pods.is_short() && (has_lost || before.is_some_and(|before| pods.available < before.available));
+        let lost_since = if !pods.is_short() {
+            None
+        } else if has_lost || before.is_some_and(|before| pods.available < before.available) {
+            Some(period.start)
+        } else {
+            node_losses.range(period.clone()).next().map(|(at, _)| *at)
+        };
+        has_lost = lost_since.is_some();
         before = Some(pods);
-        if has_lost {
-            let time = period.end.saturating_sub(period.start.max(span.period.start));
+        if let Some(lost_since) = lost_since {
+            let time = period.end.saturating_sub(lost_since.max(span.period.start));
             short += time;
             down += if pods.available == 0 { time } else { 0 };
         }

@@ -14,15 +14,13 @@ mod sentences;
 mod text;
 mod watcher;
 
-use std::collections::BTreeSet;
-
 use script::Run;
 
 use self::histories::{HistoryBuilder, ObjectHistories};
 pub(super) use self::text::read;
 pub(super) use self::watcher::StateWatcher;
-use crate::snapshot::step::{Exit, Step};
-use crate::snapshot::{Difference, command_line, rewording};
+use crate::snapshot::step::Exit;
+use crate::snapshot::{Difference, command_line};
 
 /// What this version compares.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,19 +55,6 @@ pub(super) fn compare(before: &Results, run: &Run) -> Difference {
     }
     let objects = StateWatcher::find_histories(run).map_or_else(ObjectHistories::new, HistoryBuilder::collected);
     compare::results(before, &Results { commands, objects: Some(objects) })
-}
-
-/// Adds the outputs that the script reads, for all commands that `before` has.
-pub(super) fn keep_outputs(before: &Results, now: &mut [Step], run: &Run) {
-    let stored = BTreeSet::from_iter(before.commands.iter().map(|command| &command.line));
-    for step in now {
-        let commands = step.originals.iter().filter_map(|(index, original)| Some((*index, original.command?)));
-        for (index, command) in Vec::from_iter(commands) {
-            if stored.contains(&mask_line(&run.commands[command].line)) {
-                rewording::keep_output(step, index);
-            }
-        }
-    }
 }
 
 fn mask_line(line: &str) -> String {

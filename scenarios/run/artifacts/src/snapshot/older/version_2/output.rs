@@ -11,7 +11,8 @@
 use std::collections::BTreeSet;
 
 use super::mask;
-use crate::snapshot::columns::{Reader, counted, follows};
+use crate::snapshot::columns::{Reader, counted};
+use crate::snapshot::older::command_line::follows;
 
 /// Limit on the lines of an output.
 pub const LINES: usize = 300;

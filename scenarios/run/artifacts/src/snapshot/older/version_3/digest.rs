@@ -9,8 +9,9 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex};
 use script::{Options, Run};
 
-use crate::snapshot::columns::{Reader, follows};
+use crate::snapshot::columns::Reader;
 use crate::snapshot::masks::{compile, read_input};
+use crate::snapshot::older::command_line::read_meaning;
 use crate::snapshot::{command_line, of_run, output};
 
 /// Patterns whose first group is the value.
@@ -106,9 +107,10 @@ impl OldMasks {
 
     /// The last line that version 3 has stored of the output of `command`.
     pub fn digest_output(&self, command: &str, printed: &str) -> Option<String> {
-        let verb = command_line::verb(command);
-        let is_table = matches!(verb, "get" | "events") && !command_line::has_format(command);
-        let may_lack_header = command.contains('|') || command.contains("--no-headers") || follows(command);
+        let meaning = read_meaning(command);
+        let verb = meaning.verb.as_str();
+        let is_table = meaning.prints_table();
+        let may_lack_header = command.contains('|') || command.contains("--no-headers") || meaning.follows;
         let mask_cell = |cell: &str| {
             let mut cell = self.mask(cell);
             if command_line::prints_counters(command) {
@@ -118,11 +120,11 @@ impl OldMasks {
         };
 
         let mut reader = Reader::new(verb == "top", &mask_cell);
-        let lines = output::select(command, printed, "…  …", &mut |line| {
+        let lines = output::select(&meaning, printed, "…  …", &mut |line| {
             let line = reader.masked(line);
             if verb == "describe" { apply(&DESCRIBED, &line, &|_| false) } else { line }
         });
-        output::reduce(command, lines).pop()
+        output::reduce(&meaning, lines).pop()
     }
 
     fn mask(&self, text: &str) -> String {

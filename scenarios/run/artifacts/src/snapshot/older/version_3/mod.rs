@@ -17,12 +17,12 @@ use script::{Options, Run};
 use self::digest::OldMasks;
 use super::version_4;
 use crate::snapshot::masks::{hide, unmark};
-use crate::snapshot::output::{MAX_LINES, NO_OUTPUT};
+use crate::snapshot::output::MAX_LINES;
 use crate::snapshot::patterns::Patterns;
 use crate::snapshot::rewording::{self, Matching};
-use crate::snapshot::step::{Entry, Original, Step};
+use crate::snapshot::step::{Original, Step};
 use crate::snapshot::text::{self, ReadError};
-use crate::snapshot::{Difference, Snapshot, added, command_line, compare, of_run};
+use crate::snapshot::{Difference, Snapshot, added, command_line, compare};
 
 pub(super) fn read(text: &str) -> Result<Snapshot, ReadError> {
     let mut snapshot = text::read(text)?;
@@ -46,27 +46,9 @@ pub(super) fn compare(before: &[Step], run: &Run, options: &Options) -> Differen
 }
 
 fn compare_form(before: &[Step], matching: &ByShape<'_>, attempts: &BTreeMap<usize, Attempted>) -> Difference {
-    let mut now = of_run::steps(matching.run, matching.options, attempts, version_4::mark_output);
-    // An output is compared even if the script reads it.
-    for original in now.iter_mut().flat_map(|step| step.originals.values_mut()) {
-        original.is_read = false;
-    }
-
+    let now = version_4::make_steps(matching.run, matching.options, attempts);
     let now = added::leave_out(before, &rewording::reword(before, &now, matching));
     compare::steps(&findings::update(before, &now), &now)
-}
-
-pub(super) fn keep_outputs(before: &[Step], now: &mut [Step], run: &Run, options: &Options) {
-    // A command without lines has printed nothing, which goes on being compared too.
-    let mut before = before.to_vec();
-    for entry in before.iter_mut().flat_map(|step| &mut step.entries) {
-        if let Entry::Command(command) = entry
-            && command.output.is_empty()
-        {
-            command.output.push(NO_OUTPUT.to_owned());
-        }
-    }
-    rewording::keep_outputs(&before, now, &ByShape::new(run, options));
 }
 
 /// Matches masks that were set by the shape of a text, without knowing what the run has generated.
