@@ -38,18 +38,63 @@ fn describe_words(line: &str) -> Command {
     words.split_first().map_or_else(Command::default, |(program, arguments)| describe(program, arguments))
 }
 
-/// Describes each program that a line of the shell may run, also in pipes, loops and substitutions. Commands that are
-/// built into the shell, such as `echo`, are left out.
+/// Describes each program that a line of the shell may run, also in pipes, loops and substitutions, and behind others
+/// such as `sudo` or `xargs`. Commands that are built into the shell, such as `echo`, are left out.
 pub fn describe_all(line: &str) -> Vec<Command> {
     let mut commands = Vec::new();
     for call in &Survey::of(&["bash", "-c", line]).calls {
         let arguments = Vec::from_iter(call.args.iter().map(|word| word.as_deref().unwrap_or(UNEXPANDED).to_owned()));
-        commands.push(describe(&call.program, &arguments));
+        add_call(&mut commands, &call.program, &arguments);
     }
+
     // The shell refuses some lines that a script may pass to kubectl, and those of a lesson with a `<placeholder>`.
     if commands.is_empty() {
-        let first = describe_words(line.lines().next().unwrap_or(line));
-        commands.extend(Some(first).filter(|first| !first.verb.is_empty()));
+        let words = Vec::from_iter(line.lines().next().unwrap_or(line).split_whitespace().map(str::to_owned));
+        let code = words.split(|word| word.starts_with('#')).next().unwrap_or(&words);
+        let calls = code.split(|word| matches!(word.as_str(), "|" | "||" | "&" | "&&" | ";" | ">" | ">>"));
+        for (program, arguments) in calls.filter_map(<[String]>::split_first) {
+            commands.extend(Some(describe(program, arguments)).filter(|command| !command.verb.is_empty()));
+        }
     }
     commands
+}
+
+/// The runs of kubectl among [`describe_all`].
+pub fn describe_kubectl(line: &str) -> Vec<Command> {
+    describe_all(line).into_iter().filter(Command::is_kubectl).collect()
+}
+
+fn add_call(commands: &mut Vec<Command>, program: &str, arguments: &[String]) {
+    let command = describe(program, arguments);
+    let may_run_another = command.effect == Effect::Unknown && command.verb.is_empty();
+    commands.push(command);
+    if may_run_another {
+        let mut inner = arguments.iter().enumerate().map(|(at, word)| {
+            let rest = &arguments[at + 1..];
+            // `minikube kubectl -- get pods`
+            describe(word, if rest.first().is_some_and(|first| first == "--") { &rest[1..] } else { rest })
+        });
+        // In `apt install kubectl kubeadm`, no verb follows.
+        commands.extend(inner.find(|inner| !inner.verb.is_empty() && inner.effect != Effect::Unknown));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commands_are_found_wherever_they_stand() {
+        for (line, names) in [
+            ("k -n shop delete pod $(kubectl get pods -o name) && etcdctl member list", "get, delete, member list"),
+            ("sudo timeout 5 kubectl --context a logs -f web | grep ready", "logs"),
+            ("minikube kubectl -- rollout status deploy/web", "rollout status"),
+            ("cat <<EOF | kubectl apply -f -", "apply"),
+            ("kubectl -nshop drain <node>", "drain"),
+            ("apt install kubectl kubeadm; echo kubectl get pods", ""),
+        ] {
+            let known = describe_all(line).into_iter().map(|command| command.name()).filter(|name| !name.is_empty());
+            assert_eq!(Vec::from_iter(known).join(", "), names, "{line}");
+        }
+    }
 }
