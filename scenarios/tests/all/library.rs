@@ -102,7 +102,7 @@ fn each_fault_says_what_it_has_done() -> Result<(), Error> {
         "spec": {"containers": [{"name": "agent", "image": "nginx:1.27"}]},
     });
 
-    let mut faults = cluster.session();
+    let mut faults = cluster.session().may_have_no_effect();
     let said = [
         faults.health("deployment/web", "all", "500")?,
         faults.kill_container("deployment/web", None)?,
@@ -137,6 +137,31 @@ fn each_fault_says_what_it_has_done() -> Result<(), Error> {
     cluster.run_for(30 * second);
     assert_eq!(cluster.list::<Node>("nodes")?.len(), 4);
     Ok(())
+}
+
+/// The one pod runs on one of two nodes. Each fork loses one of `nodes`, which is the pod's if it is true.
+fn crash_in_forks(nodes: &[bool]) -> Result<(), Error> {
+    let mut cluster = Cluster::builder().nodes(2).build()?;
+    cluster.kubectl("create deployment web --image=nginx:1.27")?;
+    cluster.kubectl("rollout status deployment/web")?;
+    let is_on_first = cluster.pods::<Value>("deployment/web")?[0]["spec"]["nodeName"] == "worker-1";
+    for has_pod in nodes {
+        let mut fork = cluster.fork();
+        fork.crash(if *has_pod == is_on_first { "node/worker-1" } else { "node/worker-2" })?;
+        fork.run_for(Duration::from_secs(60));
+    }
+    Ok(())
+}
+
+#[test]
+#[should_panic(expected = "down` met no pod: they all run on other nodes")]
+fn a_fault_that_strikes_nothing_fails_the_test() {
+    crash_in_forks(&[false]).unwrap();
+}
+
+#[test]
+fn a_fault_needs_an_effect_in_only_one_fork() -> Result<(), Error> {
+    crash_in_forks(&[false, true])
 }
 
 #[test]

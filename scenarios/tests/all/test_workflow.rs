@@ -114,10 +114,10 @@ fn failed_commands_are_listed_unless_the_script_checks_them() {
     let script =
         "cluster();\nkubectl(\"apply -f typo.yaml\");\nexpect(kubectl(\"get pod gone\").code == 1, \"no pod\");";
     let folder = suite(&[("a.rhai", script), ("b.md", "```console\n$ kubectl get pod typo\n```\n")]);
-    folder.run("test a.rhai --update").ends(0).says("kept a failed command: a.rhai:2: kubectl apply -f typo.yaml");
+    folder.run("test a.rhai --update").ends(1).says("✗ a.rhai:2: kubectl apply -f typo.yaml");
     folder.run("test b.md --update").ends(0).says("kept a failed command: b.md:2: kubectl get pod typo");
 
-    let tested = folder.run("test . --json").ends(0).prints_error("     failed command: a.rhai:2");
+    let tested = folder.run("test . --json").ends(1).prints_error("     ✗ a.rhai:2");
     assert_eq!(tested.json()["results"][0]["failed_commands"].as_array().unwrap().len(), 1);
 }
 

@@ -1,5 +1,7 @@
 //! Steps of a script that have no effect, the targets that all functions share, and waits that time out.
 
+mod commands;
+
 use crate::folder::Folder;
 
 const WEB: &str = r#"cluster(#{ nodes: 2 });
@@ -56,8 +58,8 @@ fork().run(|| run_for("1s"));
 "#;
 
 #[test]
-fn each_mistake_has_a_warning_with_its_line() {
-    insta::assert_snapshot!(Folder::new("effects-mistakes").script(&format!("{WEB}{MISTAKES}")).ends(0).stderr);
+fn each_mistake_is_named_with_its_line() {
+    insta::assert_snapshot!(Folder::new("effects-mistakes").script(&format!("{WEB}{MISTAKES}")).ends(1).stderr);
 }
 
 #[test]
@@ -96,17 +98,43 @@ fn targets_span_namespaces_and_come_in_lists() {
 }
 
 #[test]
-fn all_reports_have_the_warning_and_strict_fails() {
-    const WARNING: &str = "x.rhai:2: the fault `pods of app=web down` met no pod";
+fn a_step_without_effect_fails_every_command() {
+    const MISTAKE: &str = "x.rhai:2: the fault `pods of app=web down` met no pod";
+    const MARK: &str = "end the line with the comment `// may have no effect`";
     let folder = Folder::new("effects-reports");
-    folder.write("x.rhai", "cluster(#{ nodes: 1 });\ncrash(\"app=web\");\nrun_for(\"1s\");");
+    folder
+        .write("x.rhai", "cluster(#{ nodes: 1 });\ncrash(\"app=web\");\nrun_for(\"1s\");\nexpect_eq(pods().len(), 0);");
 
-    folder.run("test x.rhai --update").ends(0).says(WARNING);
-    folder.run("test x.rhai --strict --report junit").ends(1).says(WARNING);
-    let tested = folder.run("test x.rhai --strict --seeds 1..2 --json").ends(1).json();
-    let run = folder.run("run x.rhai --strict --format transcript --json").ends(1).json();
+    let commands = [
+        "run x.rhai --format transcript",
+        "test x.rhai --update",
+        "test x.rhai --report junit",
+        "test x.rhai --seeds 1..2",
+        "sweep x.rhai --seeds 1..2",
+        "explore x.rhai --runs 2",
+    ];
+    for command in commands {
+        folder.run(command).ends(1).says(MISTAKE).says(MARK);
+    }
+    assert!(!folder.0.join("x.snapshot").exists());
+
+    let tested = folder.run("test x.rhai --seeds 1..2 --json").ends(1).json();
+    let run = folder.run("run x.rhai --format transcript --json").ends(1).json();
     assert_eq!(run["no_effect"][0]["place"]["line"], 2);
     assert_eq!(tested["results"][0]["no_effect"], run["no_effect"]);
+}
+
+#[test]
+fn in_a_sweep_a_step_needs_an_effect_in_one_run_that_takes_it() {
+    let folder = Folder::new("effects-sweep");
+    let steps = "let app = setting(\"app\", \"web\");\ncrash(`app=${app}`);\n\
+        if app == \"db\" { hang(\"app=cache\"); }\nrun_for(\"5s\");";
+    folder.write("x.rhai", &format!("{WEB}{steps}"));
+
+    folder.run("sweep x.rhai --seed 1 --set app=web,shop --out fine").ends(0);
+    let report = folder.run("sweep x.rhai --seed 1 --set app=web,db --json").ends(1).json();
+    let lines = Vec::from_iter(report["no_effect"].as_array().unwrap().iter().map(|step| &step["place"]["line"]));
+    assert_eq!(lines, [7]);
 }
 
 /// Picks one side of each `«correct¦mistaken»`.
@@ -123,20 +151,20 @@ fn choose_side(text: &str, is_correct: bool) -> String {
 }
 
 #[test]
-fn a_mistake_has_a_warning_and_its_correct_twin_has_none() {
+fn a_mistake_fails_and_its_correct_twin_passes() {
     let folder = Folder::new("effects-pairs");
     let start = WEB.replace("nodes: 2", "nodes: 3, metrics_server: true");
-    let mut warnings = String::new();
+    let mut errors = String::new();
     for pair in include_str!("pairs.txt").split("=== ").skip(1) {
         let (title, text) = pair.split_once('\n').unwrap();
         let correct = folder.script(&format!("{start}{}", choose_side(text, true))).ends(0);
         assert_eq!(correct.stderr, "", "{title}");
 
-        let mistaken = folder.script(&format!("{start}{}", choose_side(text, false))).ends(0);
-        assert_ne!(mistaken.stderr, "", "{title}");
-        warnings += &format!("=== {title}\n{}", mistaken.stderr);
+        let mistaken = folder.script(&format!("{start}{}", choose_side(text, false))).ends(1);
+        let (mistakes, _advice) = mistaken.stderr.rsplit_once("help: ").expect(title);
+        errors += &format!("=== {title}\n{mistakes}");
     }
-    insta::assert_snapshot!(warnings);
+    insta::assert_snapshot!(errors);
 }
 
 #[test]

@@ -120,7 +120,7 @@ fn hide_secrets(value: &Value, screen: Screen<'_>) -> Value {
 fn expect_eq(call: &Call<'_>) -> Fallible<Dynamic> {
     let [found, expected] = fill_omitted(call.host, [call.arg(0)?.clone(), call.arg(1)?.clone()]);
     if [&found, &expected].iter().all(|value| value.is_unit() && !Type::of(value).has_schema()) {
-        warn_of_missing_values(call);
+        check_missing_values(call);
     }
     note_objects(&mut borrow(call.host), &found);
     note_objects(&mut borrow(call.host), &expected);
@@ -145,7 +145,7 @@ fn expect_eq(call: &Call<'_>) -> Fallible<Dynamic> {
     record(call, false, &message, &format!(" (found {found}, expected {expected}{errors})"))
 }
 
-fn warn_of_missing_values(call: &Call<'_>) {
+fn check_missing_values(call: &Call<'_>) {
     if text::of(call.context, call.host)
         .is_some_and(|text| !may_expect_nothing(&text.ast, call.context.call_position()))
     {
