@@ -42,6 +42,7 @@ fn a_sample_of_each_format_passes_and_is_rewritten() {
         (1, "rolling-update-traffic"),
         (2, "rollout"),
         (3, "rollout"),
+        (4, "losses"),
         (4, "warnings"),
     ] {
         let folder = copy_sample(version, name);
@@ -60,6 +61,8 @@ fn a_sample_of_each_format_shows_another_outcome() {
         (1, "04-scheduler", "name: stress", "name: burner", "+   - name: burner"),
         (2, "rollout", "nginx:1.26", "nginx:does-not-exist", "- Pod default/web-…: created, on worker-1, Running"),
         (3, "rollout", "nginx:1.26", "nginx:does-not-exist", "rollout unfinished"),
+        (4, "losses", "worker-1\");", "worker-1\"); crash(\"node/worker-2\");", "1 of 3 ready"),
+        (4, "losses", "\"30s\"", "\"2m\"", "requests are lost for ≈2m; before: for ≈30s"),
         (4, "warnings", "configmap/a", "configmap/gone", "was typed, before"),
     ] {
         let folder = copy_sample(version, name);
@@ -88,6 +91,21 @@ fn the_warnings_of_kubectl_are_stored_and_compared() {
 
     folder.write("warnings.snapshot", &of_version_4.replace("snapshot 4", "snapshot 5"));
     folder.run("test .").ends(1);
+}
+
+#[test]
+fn only_an_older_format_may_file_a_loss_too_early_or_lack_an_output() {
+    let folder = copy_sample(4, "losses");
+    let of_version_4 = folder.read("losses.snapshot");
+    assert!(!folder.run("test .").ends(0).unwrap_lines().contains("not compared"));
+
+    folder.write("losses.snapshot", &of_version_4.replace("  yes\n", "  no\n"));
+    folder.run("test .").ends(1).says("+ yes");
+
+    folder.write("losses.snapshot", &of_version_4.replace("snapshot 4", "snapshot 5"));
+    folder.run("test .").ends(1).says("+ ann");
+    folder.run("test . --update").ends(0);
+    insta::assert_snapshot!(folder.read("losses.snapshot"));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! How long an outage has lasted is part of a snapshot, and is compared with a wide tolerance.
+//! A snapshot has each outage under its cause, with a time and a share that are compared with a wide tolerance.
 
 use crate::folder::Folder;
 
@@ -77,7 +77,7 @@ fn a_much_longer_or_shorter_outage_fails_with_both_times() {
 #[test]
 fn the_time_of_a_slow_stream_is_that_of_its_outage() {
     let (_, outcome) = record_snapshot(&ROLLOUT.replace("RATE", "0.25"), &write_application(350, ""));
-    assert!(outcome.ends_with("lost for ≈6m"), "{outcome}");
+    assert!(outcome.ends_with("≈100% lost for ≈6m"), "{outcome}");
 }
 
 #[test]
@@ -144,4 +144,87 @@ fn the_end_of_a_back_off_gets_no_time() {
     let (folder, outcome) = record_snapshot(&AT_NODE.replace("ACTION", action), &write_application(1, ""));
     assert!(folder.read("t.snapshot").contains("0 of 1 available, fewest 0, down for ≈2m\n"));
     assert!(outcome.contains("1 of 1 available") && !outcome.contains('≈'), "{outcome}");
+}
+
+/// The headings and the lines about `web` in the snapshot of `actions`, which is the same with other seeds.
+fn record_losses(actions: &str, manifest: &str) -> (Folder, String) {
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", &format!("cluster(#{{ nodes: 3 }}); kubectl(\"apply -f app.yaml\"); {actions}"));
+    folder.write("app.yaml", manifest);
+    folder.run("test t.rhai --update").ends(0);
+    folder.run("test t.rhai --seeds 2..3").ends(0);
+
+    let snapshot = folder.read("t.snapshot");
+    let lines =
+        snapshot.lines().filter(|line| line.starts_with('#') || line.starts_with("=>") && line.contains("/web"));
+    (folder, Vec::from_iter(lines).join("\n"))
+}
+
+fn write_replicas(replicas: u32, delay: u32, more: &str) -> String {
+    write_application(delay, more).replacen("spec:\n", &format!("spec:\n  replicas: {replicas}\n"), 1)
+}
+
+#[test]
+fn a_loss_directly_after_a_wait_stands_under_its_fault_with_its_time() {
+    let crash = r#"mark("fault"); crash(`node/${pods()[0].node}`);"#;
+    let tolerations = "tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, \
+        tolerationSeconds: 5}]";
+    let mut answers = Vec::new();
+    // The third has a start so slow that its pods look stuck, and the fourth ends before the pod is replaced.
+    for (replicas, delay, wait, rest) in [
+        (3, 1, r#""pods", "Ready""#, "7m"),
+        (1, 1, r#""deployment/web", "rolled out""#, "7m"),
+        (1, 90, r#""pods", "Ready", "3m""#, "9m"),
+        (3, 1, r#""pods", "Ready""#, "2m"),
+    ] {
+        let actions = format!("wait({wait}); {crash} run_for(\"{rest}\");");
+        let (folder, outcome) = record_losses(&actions, &write_replicas(replicas, delay, ""));
+        answers.push(outcome);
+        if answers.len() == 1 {
+            answers.push(explain_edit(&folder, &write_replicas(replicas, delay, tolerations)));
+        }
+    }
+    insta::assert_snapshot!(answers.join("\n\n"));
+}
+
+#[test]
+fn each_of_two_overlapping_losses_has_its_own_time() {
+    let mut answers = Vec::new();
+    for second in [
+        r#"crash("node/worker-2")"#,
+        r#"kubectl("drain worker-2")"#,
+        r#"kubectl(`delete pod ${pods().filter(|pod| pod.node == "worker-2")[0].name}`)"#,
+        r#"kill_container(pods().filter(|pod| pod.node == "worker-2")[0])"#,
+    ] {
+        let first = r#"run_for("30s"); mark("first"); crash("node/worker-1"); run_for("2m");"#;
+        let actions = format!("{first} mark(\"second\"); {second}; run_for(\"7m\");");
+        answers.push(record_losses(&actions, &write_replicas(3, 10, "")).1);
+    }
+    insta::assert_snapshot!(answers.join("\n\n"));
+}
+
+#[test]
+fn a_much_larger_or_smaller_share_of_lost_requests_fails() {
+    let actions = r#"
+        run_for("20s");
+        traffic("service/web", #{ rps: 30 });
+        fail_requests("deployment/web", setting("share", 0.2));
+        run_for("20s");"#;
+    let (folder, outcome) = record_losses(actions, &write_application(1, ""));
+    assert!(outcome.ends_with("the program answers with status 500, ≈20% lost for ≈1m"), "{outcome}");
+
+    folder.run("test t.rhai --set share=0.4").ends(0);
+    folder.run("test t.rhai --set share=0.95").ends(1).says("≈95% of the requests are lost; before: ≈20%");
+    folder.run("test t.rhai --set share=0.04").ends(1).says("of the requests are lost; before: ≈20%");
+}
+
+#[test]
+fn an_update_warns_of_an_application_that_never_starts() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", r#"cluster(); kubectl("apply -f app.yaml"); run_for("30s");"#);
+    folder.write("app.yaml", &write_application(1, ""));
+    assert!(!folder.run("test t.rhai --update").ends(0).stderr.contains("outage"));
+
+    folder.write("app.yaml", &write_application(1, "").replace("nginx:1.27", "nginx:does-not-exist"));
+    folder.run("test t.rhai --update").ends(0).prints_error("no pod of deployment/web ever became available");
 }

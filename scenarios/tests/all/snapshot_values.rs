@@ -124,17 +124,21 @@ fn a_time_of_the_script_is_compared_with_a_tolerance() {
 }
 
 const READING: &str = r#"
+    fn must(command) {
+        let result = kubectl(command);
+        if result.code != 0 { throw result.stderr; }
+    }
     cluster(#{ nodes: 1 });
-    let data = #{ password: `${setting("word", "hunter")}2` };
+    let data = #{ password: `${setting("word", "hunter")}2`, mode: setting("mode", "on"), user: setting("user", "") };
     apply(#{ apiVersion: "v1", kind: "ConfigMap", metadata: #{ name: "login" }, data: data });
-    let login = kubectl("get configmap login -o jsonpath={.data.password}");
+    must("get configmap login -o jsonpath={.data.mode}");
+    print(kubectl("get configmap login -o jsonpath={.data.user}").stdout);
+    let login = kubectl("get configmap login -o jsonpath={.data.password}", #{ store_output: false });
     expect(login.stdout.ends_with("2"), "the password has a digit");
-    expect(kubectl("get configmap login -o jsonpath={.data.user}").stdout == "", "there is no user");
-    expect(kubectl("get configmap login -o name").code == 0, "it exists");
 "#;
 
 #[test]
-fn an_output_that_the_script_reads_is_not_stored() {
+fn each_output_is_stored_unless_the_call_says_otherwise() {
     let folder = store(READING);
 
     insta::assert_snapshot!(folder.read("t.snapshot"), @r"
@@ -143,44 +147,77 @@ fn an_output_that_the_script_reads_is_not_stored() {
 
     $ kubectl apply -f - <<EOF
       configmap/login created
-    $ kubectl get configmap login -o jsonpath={.data.password}
+    $ kubectl get configmap login -o jsonpath={.data.mode}
+      on
     $ kubectl get configmap login -o jsonpath={.data.user}
-    $ kubectl get configmap login -o name
-      configmap/login
+    $ kubectl get configmap login -o jsonpath={.data.password}
+    output not stored
     ");
     folder.run("test t.rhai --set word=other").ends(0);
+    folder.run("test t.rhai --set mode=off").ends(1).says("+ off");
+    folder.run("test t.rhai --set user=ann").ends(1).says("+ ann");
 
-    folder.write("t.snapshot", &folder.read("t.snapshot").replace("password}\n", "password}\nexit 1\n"));
+    folder.write("t.snapshot", &(folder.read("t.snapshot") + "exit 1\n"));
     let failure = folder.run("test t.rhai").ends(1).says("exited with 0, before with 1");
     assert!(!failure.unwrap_lines().contains("hunter"));
 }
 
 #[test]
-fn a_stored_output_is_compared_and_kept_until_its_lines_are_deleted() {
-    let script = r#"
-        cluster(#{ nodes: 1 });
-        apply(#{ apiVersion: "v1", kind: "ConfigMap", metadata: #{ name: "a" },
-            data: #{ x: setting("x", "one"), y: setting("y", "") } });
-        print(kubectl("get configmap a -o jsonpath={.data.x}").stdout);
-        print(kubectl("get configmap a -o jsonpath={.data.y}").stdout);
-    "#;
-    let old = "wavetank snapshot 3\n\n$ kubectl apply -f - <<EOF\n  configmap/a created\n\
-        $ kubectl get configmap a -o jsonpath={.data.x}\n  one\n$ kubectl get configmap a -o jsonpath={.data.y}\n";
-    let folder = store(script);
-    folder.write("t.snapshot", old);
+fn a_snapshot_must_follow_a_change_of_the_option() {
+    let folder = store(READING);
+    folder.write("t.rhai", &READING.replace("store_output: false", "store_output: true"));
+    folder.run("test t.rhai").ends(1).says("does not have the output of");
 
-    for _ in ["as version 3", "after an update"] {
-        folder.run("test t.rhai").ends(0);
-        folder.run("test t.rhai --set x=two").ends(1).says("+ two");
-        folder.run("test t.rhai --set y=three").ends(1).says("+ three");
-        folder.run("test t.rhai --update").ends(0);
-    }
-
-    let shortened = folder.read("t.snapshot").replace("  one\n", "").replace("  (no output)\n", "");
-    folder.write("t.snapshot", &shortened);
-    folder.run("test t.rhai --set x=two --set y=three").ends(0);
     folder.run("test t.rhai --update").ends(0);
-    assert_eq!(folder.read("t.snapshot"), shortened);
+    folder.write("t.rhai", READING);
+    let failure = folder.run("test t.rhai").ends(1).says("is no longer stored");
+    assert!(!failure.unwrap_lines().contains("hunter"));
+}
+
+#[test]
+fn every_function_that_runs_a_command_takes_the_option() {
+    let folder = store(
+        r#"
+        let c = cluster(#{ nodes: 1 });
+        let quiet = #{ store_output: false };
+        let map = #{ apiVersion: "v1", kind: "ConfigMap", metadata: #{ name: "a" } };
+        c.kubectl("create -f - --dry-run=client", map.to_json(), quiet);
+        apply(map, quiet);
+        kubectl("get configmaps | wc -l", quiet);
+        kubectl_for("1s", "get configmaps -w", quiet);
+        start("get namespaces", quiet).wait();
+        shell("echo one", "1s", quiet);
+        etcdctl("snapshot save backup.db", quiet);
+        etcdctl_for("watch key", "1s", quiet);
+        etcdutl("snapshot status backup.db", quiet);
+        curl("-s http://127.0.0.1:2379/health", quiet);
+    "#,
+    );
+
+    let stored = folder.read("t.snapshot");
+    assert!(stored.matches("\noutput not stored\n").count() == 10 && !stored.contains("\n  "), "{stored}");
+    for (options, error) in [("store: false", "has no option `store`"), ("store_output: 0", "takes true or false")] {
+        folder.script(&format!("cluster(); kubectl(\"get pods\", #{{ {options} }});")).ends(2).prints_error(error);
+    }
+}
+
+#[test]
+fn an_empty_output_of_an_older_format_is_compared_if_the_file_tells_that_it_was_empty() {
+    let folder = store(
+        r#"
+        cluster(#{ nodes: 1 });
+        apply(#{ apiVersion: "v1", kind: "ConfigMap", metadata: #{ name: "a" }, data: #{ x: setting("x", "") } });
+        print(kubectl("get configmap a -o jsonpath={.data.x}").stdout);
+    "#,
+    );
+    let steps =
+        "\n\n$ kubectl apply -f - <<EOF\n  configmap/a created\n$ kubectl get configmap a -o jsonpath={.data.x}\n";
+
+    for (version, output, code) in [(3, "", 1), (4, "  (no output)\n", 1), (4, "", 0)] {
+        folder.write("t.snapshot", &format!("wavetank snapshot {version}{steps}{output}"));
+        folder.run("test t.rhai").ends(0);
+        folder.run("test t.rhai --set x=two").ends(code);
+    }
 }
 
 #[test]
@@ -326,14 +363,14 @@ fn the_third_format_may_have_masked_only_a_part_of_a_date() {
 }
 
 #[test]
-fn a_checked_apply_still_notices_a_service_without_endpoints() {
+fn an_apply_without_its_output_still_notices_a_service_without_endpoints() {
     let folder = store(
         r#"
         cluster(#{ nodes: 1 });
         kubectl("create deployment web --image=nginx:1.27");
         let service = #{ apiVersion: "v1", kind: "Service", metadata: #{ name: "web" },
             spec: #{ selector: #{ app: setting("app", "web") }, ports: [#{ port: 80 }] } };
-        expect(kubectl("apply -f -", service.to_json()).stdout.contains("created"), "the Service is new");
+        apply(service, #{ store_output: false });
         run_for("20s");
     "#,
     );

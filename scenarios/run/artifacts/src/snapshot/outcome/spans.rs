@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use wavetank_reports::account::{Account, Nanos, Reason, RolloutState, Workload};
+use wavetank_reports::account::{Account, Nanos, Pods, Reason, RolloutState, Steps, Workload};
 
 use super::{later_losses, obstacles};
 
@@ -29,6 +29,8 @@ pub(super) struct Span {
     /// If a later step takes pods before the work of this one has finished: the workload without that loss, and the
     /// span in which the work then finishes.
     spared: Option<Box<(Workload, Span)>>,
+    /// The pods of the `spared` workload of the step before. That step has the time in which they are missing.
+    earlier_pods: Option<Steps<Pods>>,
 }
 
 impl Span {
@@ -69,6 +71,14 @@ impl Span {
         (is_stuck && !has_lost_node || obstacles::is_flapping(workload, before)) && !self.has_rollout(workload)
     }
 
+    /// How much of a period with only `available` pods is not counted for the step before.
+    pub fn measure_own_time(&self, period: Range<Nanos>, available: i64) -> Nanos {
+        match &self.earlier_pods {
+            Some(earlier) => earlier.time_with(period, |pods| pods.available > available).unwrap_or(0),
+            None => period.end.saturating_sub(period.start),
+        }
+    }
+
     pub fn has_rollout(&self, workload: &Workload) -> bool {
         template_changes(workload, self.last()) > template_changes(workload, self.period.start.saturating_sub(1))
     }
@@ -76,7 +86,7 @@ impl Span {
     /// The same span with another end. `displaced` must have only the pods of earlier steps so far.
     fn end_at(&self, workload: &Workload, end: Nanos) -> Span {
         let period = self.period.start..end;
-        Span { displaced: self.displaced + displaced(workload, &period), period, spared: None, ..*self }
+        Span { displaced: self.displaced + displaced(workload, &period), period, ..self.clone() }
     }
 }
 
@@ -87,7 +97,10 @@ pub(super) fn of(workload: &Workload, steps: &[Range<Nanos>], account: &Account,
         let start = spans.last().map_or(step.start, |span| span.period.end);
         let earlier = spans.last().filter(|span| !is_settled(workload, span.last())).map_or(0, |span| span.displaced);
         let is_by_cause = matches!(filing, Filing::ByCause(_));
-        let own = Span { period: start..step.end.max(start), displaced: earlier, is_by_cause, spared: None };
+        let before = spans.iter().rfind(|span| !span.period.is_empty());
+        let earlier_pods = before.and_then(|span| span.spared.as_ref()).map(|spared| spared.0.pods.clone());
+        let period = start..step.end.max(start);
+        let own = Span { period, displaced: earlier, is_by_cause, spared: None, earlier_pods };
         let find_end =
             |workload: &Workload| finish(workload, &own, account).filter(|at| *at < end_of_run).map(|at| at + 1);
 

@@ -230,7 +230,7 @@ fn measure_shortage(workload: &Workload, span: &Span) -> Option<Times> {
         has_lost = lost_since.is_some();
         before = Some(pods);
         if let Some(lost_since) = lost_since {
-            let time = period.end.saturating_sub(lost_since.max(span.period.start));
+            let time = span.measure_own_time(lost_since.max(span.period.start)..period.end, pods.available);
             short += time;
             down += if pods.available == 0 { time } else { 0 };
         }
