@@ -118,12 +118,21 @@ fn walk(named: &Folder, below: &Path, found: &mut Vec<Found>) -> Result<(), Comm
     paths.sort_by_key(|path| (is_script(path), !below.as_os_str().is_empty() && !is_index(path), path.clone()));
     let has_own = scenario || paths.iter().any(|path| !is_index(path));
     found.extend(paths.into_iter().map(|path| Found { name: chapter_name(below, &path), path }));
-    let is_foreign = |folder: &PathBuf| folder.ends_with("node_modules") || folder.ends_with("_urls");
     let is_written = |folder: &PathBuf| WRITTEN.iter().any(|manifest| named.path.join(folder).join(manifest).exists());
     for folder in folders.iter().filter(|folder| !has_own && !is_written(folder) && !is_foreign(folder)) {
         walk(named, folder, found)?;
     }
     Ok(())
+}
+
+/// Whether a folder holds what other people have written: packages, or saved web pages.
+pub(in crate::cli) fn is_foreign(folder: &Path) -> bool {
+    folder.ends_with("node_modules") || folder.ends_with("_urls")
+}
+
+/// Whether `wavetank book` has written a folder. Its Markdown files are copies of lessons.
+pub(in crate::cli) fn is_site(folder: &Path) -> bool {
+    folder.join(super::BOOK.manifest).exists()
 }
 
 /// Files by which the folders of sites and runs are known.

@@ -1,32 +1,31 @@
-//! Finds the scripts for `wavetank test`, and snapshots without a script.
+//! Finds the scripts and lessons for `wavetank test`, and snapshots without a script.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use artifacts::{RUN, files, snapshot, writer};
+use artifacts::{RUN, snapshot, writer};
 use diagnostics::PathText;
 use host_files::Entry;
 use inputs::files::{Folder, Refusal, UserFiles};
-use script::page::{is_marked, is_page, is_scenario};
+use script::page::{Form, is_page, is_scenario};
 
 use super::super::book::course::project_of;
-use super::super::book::sources::chapters_in;
+use super::super::book::sources::{chapters_in, is_foreign, is_site};
 use super::super::error::CommandError;
 use super::super::folder::entries;
 use super::super::mix_ups::{hint_for_missing, hints_for_manifests};
 use super::super::write_stderr;
+use super::lessons;
 
 /// Files found below the paths.
 #[derive(Debug, Default)]
 pub(super) struct Found {
-    /// The scripts, sorted within each folder.
+    /// The scripts and lessons, sorted within each folder.
     pub scripts: Vec<PathBuf>,
     /// Snapshots without a script.
     pub orphans: Vec<PathBuf>,
     /// Scripts that may not be read.
     pub refused: Vec<(PathBuf, Refusal)>,
-    /// The indexes of scenarios.
-    scenarios: Vec<PathBuf>,
     /// The files of earlier runs, whose commands may have saved scripts and pages.
     outputs: BTreeSet<PathBuf>,
 }
@@ -39,14 +38,11 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, CommandError> {
             true => {
                 let before = found.scripts.len();
                 walk(&UserFiles::real().folder(path), Path::new(""), &mut found)?;
-                let marked = BTreeSet::from_iter(found.scripts.iter().map(|path| path.canonicalize().ok()));
                 let chapters = chapters(path)?;
-                found.scripts.extend(chapters.into_iter().filter(|path| !marked.contains(&path.canonicalize().ok())));
-                // Nothing says that a scenario is meant for wavetank, so other tests come first.
-                let scenarios = std::mem::take(&mut found.scenarios);
-                if found.scripts.len() == before {
-                    found.scripts.extend(scenarios);
-                }
+                let tests = lessons::select(found.scripts.split_off(before), &chapters);
+                found.scripts.extend(tests);
+                let known = BTreeSet::from_iter(found.scripts.iter().map(|path| path.canonicalize().ok()));
+                found.scripts.extend(chapters.into_iter().filter(|path| !known.contains(&path.canonicalize().ok())));
             }
             false if path.is_file() && (is_script(path) || is_page(&path.to_string_lossy())) => {
                 found.scripts.push(path.clone());
@@ -68,7 +64,7 @@ pub(super) fn find(paths: &[PathBuf]) -> Result<Found, CommandError> {
         // The hint about snapshot tests comes first.
         let hints = paths.iter().take(1).flat_map(|path| hints_for_manifests(path).into_iter().rev());
         let paths: Vec<String> = paths.iter().map(|path| path.to_text()).collect();
-        let message = format!("there is no script (*.rhai) or lesson for wavetank (*.md) in {}", paths.join(", "));
+        let message = format!("there is no script (*.rhai) or lesson (*.md) in {}", paths.join(", "));
         return Err(CommandError::user(message).with_hints(hints));
     }
     Ok(found)
@@ -92,21 +88,19 @@ fn is_orphan(path: &Path) -> bool {
     snapshot::script_of(path).is_some_and(|script| !script.is_file() && !script.is_symlink())
 }
 
-/// Whether a file of a folder is a page that is meant to be run.
-fn is_marked_page(path: &Path) -> bool {
-    is_page(&path.to_string_lossy()) && files::read(path).is_ok_and(|text| is_marked(&text))
-}
-
+/// Adds every script, and every file that may be a lesson.
 fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), CommandError> {
+    let folder = named.path.join(below);
     let mut entries = entries(named, below)?;
     if entries.iter().any(|(path, entry)| path.ends_with(RUN.manifest) && matches!(entry, Ok(Entry::File { .. }))) {
-        found.outputs.extend(writer::written_in(&named.path.join(below), &RUN));
+        found.outputs.extend(writer::written_in(&folder, &RUN));
     }
     entries.retain(|(path, _)| !found.outputs.contains(path));
 
     for (path, entry) in entries {
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let is_searched = path.is_dir() && name != "lib" && !name.starts_with('.');
+        let is_searched =
+            path.is_dir() && name != "lib" && !name.starts_with('.') && !is_foreign(&path) && !is_site(&path);
         match entry {
             Err(why) if is_script(&path) => found.refused.push((path, why)),
             Err(why) if is_searched || is_page(&name) => {
@@ -115,10 +109,9 @@ fn walk(named: &Folder, below: &Path, found: &mut Found) -> Result<(), CommandEr
             Err(_) => {}
             Ok(Entry::Folder) if is_searched => walk(named, &below.join(path.file_name().unwrap_or_default()), found)?,
             Ok(Entry::Folder) => {}
-            Ok(_) if name == "index.json" && is_scenario(&UserFiles::real(), &named.path.join(below)) => {
-                found.scenarios.push(path);
-            }
-            Ok(_) if is_script(&path) || is_marked_page(&path) => found.scripts.push(path),
+            // Other programs write an `index.json` as well.
+            Ok(_) if Form::of(&name) == Some(Form::Scenario) && !is_scenario(&UserFiles::real(), &folder) => {}
+            Ok(_) if is_script(&path) || is_page(&name) => found.scripts.push(path),
             Ok(_) if is_orphan(&path) => found.orphans.push(path),
             Ok(_) => {}
         }

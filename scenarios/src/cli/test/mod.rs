@@ -3,7 +3,7 @@
 //! Worker threads only run and compare. The main thread prints and writes, in the order of the tests, so that neither
 //! the output nor the files depend on `--jobs`.
 //!
-//! * `args`, `find`, `plan` – which tests run, and with which settings.
+//! * `args`, `find`, `lessons`, `plan` – which tests run, and with which settings.
 //! * `parallel` – the threads and the timeout; `flaky` – the runs of several seeds.
 //! * `trial`, `page`, `page_warnings` – one run.
 //! * `suite` – acts on each result, with `review`, `run_files` and `obsolete`.
@@ -17,6 +17,7 @@ mod flaky;
 mod github;
 mod json;
 mod junit;
+mod lessons;
 mod obsolete;
 mod outcome;
 mod page;
