@@ -13,6 +13,9 @@ use simulation::web::WebError;
 use super::error::CommandError;
 use super::{page_sources, write_stderr};
 
+/// The doubt about an output that [`PageRun::list_doubtful_differences`] names.
+pub(super) const BEHIND_GAP: &str = "the cause may be an earlier command that did not run";
+
 /// Whether a page has neither commands nor statements of a script.
 pub(super) fn has_nothing_to_run(text: &str) -> bool {
     let runs = |step: &Step| {
@@ -119,7 +122,11 @@ fn with_outputs(run: &PageRun, text: &str) -> Result<(Page, Vec<(usize, String)>
 /// The commands whose output the page shows and the run may be unable to give. The cause may as well be an error, so
 /// they count as commands that ran, and `wavetank test` reports them.
 fn in_doubt(run: &PageRun) -> impl Iterator<Item = (usize, &Command, &'static str)> {
-    run.page.commands().enumerate().filter_map(|(number, command)| {
+    let behind_gaps = run.list_doubtful_differences();
+    run.page.commands().enumerate().filter_map(move |(number, command)| {
+        if behind_gaps.contains(&number) {
+            return Some((number, command, BEHIND_GAP));
+        }
         let outcome = run.outcomes.get(&number).filter(|outcome| outcome.skipped.is_none())?;
         let block = run.page.commands().skip(number).take_while(|next| next.block == command.block);
         let (after, shown) = block

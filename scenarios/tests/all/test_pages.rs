@@ -48,6 +48,90 @@ fn a_command_that_fails_shows_unless_the_page_says_so() {
     folder.run("test a.md").ends(0);
 }
 
+const PODS: &str = "NAME   READY   STATUS    RESTARTS   AGE\nshop   1/1     Running   0          9s\n";
+
+fn console(session: &str) -> String {
+    format!("```console\n{session}```\n")
+}
+
+#[test]
+fn what_an_installer_would_have_made_is_neither_compared_nor_overwritten() {
+    let page = |confirmation: &str| {
+        console(&format!(
+            "$ kubectl run own --image=nginx:1.27\npod/own created\n$ helm install shop ./chart\nNAME: shop\n\
+            $ kubectl get pods -l app=shop\n{PODS}$ kubectl get pods -o name\npod/own\npod/shop\n\
+            $ kubectl scale deployment shop --replicas=2\ndeployment.apps/shop scaled\n\
+            $ kubectl get widgets\nNAME\nblue\n$ kubectl get secrets\n\
+            $ POD=$(kubectl get pods -l app=shop -o name)\n$ echo $POD\npod/shop\n\
+            $ curl -s localhost:30080\nWelcome\n$ kubectl create configmap prices\n{confirmation}\n"
+        ))
+    };
+    let folder = Folder::outside_of_repositories();
+    folder.write("a.md", &page("wrong"));
+    folder.run("test a.md").ends(1).says("the lesson shows  wrong");
+
+    folder.run("test a.md --update").ends(0);
+    assert_eq!(folder.read("a.md"), page("configmap/prices created"));
+    folder
+        .run("test a.md")
+        .ends(0)
+        .prints_error("was not compared: it may need a call of `helm` that is not simulated");
+    folder.run("book a.md --format markdown").ends(0);
+    assert!(folder.read("site/a.md").contains(PODS), "{}", folder.read("site/a.md"));
+}
+
+#[test]
+fn a_doubtful_difference_fails_the_test_and_is_not_overwritten() {
+    let folder = Folder::outside_of_repositories();
+    for session in [
+        "$ helm upgrade shop ./chart\n$ kubectl get namespace default -o name\nnamespace/other\n".to_owned(),
+        format!("$ make deploy\n$ kubectl get pods\n{PODS}"),
+    ] {
+        folder.write("a.md", &console(&session));
+        folder.run("test a.md").ends(1).says("the cause may be an earlier command that did not run");
+        folder.run("test a.md --update").ends(0).prints_error("so the output stays");
+        assert_eq!(folder.read("a.md"), console(&session));
+    }
+}
+
+#[test]
+fn an_installer_excuses_only_what_it_can_explain() {
+    let folder = Folder::outside_of_repositories();
+    for session in [
+        "$ helm install shop ./chart\n$ kubectl get pods --bogus\n",
+        "$ helm install shop ./chart\n$ kubectl apply -f missing.yaml\n",
+        "$ helm install shop ./chart\n$ kubectl create namespace default\n",
+        "$ helm install shop ./chart\n$ kind delete cluster\n$ kind create cluster\n$ kubectl get pod shop\n",
+        "$ helm repo add shop https://charts.example.com\n$ kubectl get pod shop\n",
+        "$ pip install requests\n$ kubectl get pod shop\n",
+    ] {
+        folder.write("a.md", &console(session));
+        folder.run("test a.md").ends(1).says("which the lesson does not expect");
+    }
+}
+
+#[test]
+fn a_folder_has_each_of_its_lessons_tested_once() {
+    let wrong = console("$ kubectl create namespace shop\nnamespace/other created\n");
+    let folder = Folder::outside_of_repositories();
+    folder.write("plain.md", &wrong);
+    folder.write("shell.mdx", &console("$ echo a\nb\n"));
+    folder.write("whole.adoc", "= Whole\n\ninclude::part.adoc[]\n");
+    folder.write("part.adoc", "[source,sh]\n----\nkubectl get pod none\n----\n");
+    folder.write("shop/index.json", r#"{"details": {"steps": [{"text": "step.md"}]}}"#);
+    folder.write("shop/step.md", &wrong);
+    folder.write("README.md", &console("$ make\n$ wavetank test .\n4 passed\n"));
+    folder.write("notes.md", "# Notes\n\nWe use kubectl.\n");
+    folder.write("search/index.json", "[]");
+    folder.write("node_modules/tool/README.md", &wrong);
+    folder.write("site/wavetank-book.json", "{}");
+    folder.write("site/plain.md", &wrong);
+
+    let tested = folder.run("test .").ends(1).says("0 passed, 4 failed").prints_error("README.md is not tested");
+    assert_eq!(tested.stderr.matches("is not tested").count(), 1, "{}", tested.stderr);
+    tested.says("plain.md").says("shell.mdx").says("whole.adoc").says("index.json");
+}
+
 #[track_caller]
 fn assert_is_updated_once(folder: &Folder, path: &str) {
     for (flag, word) in [("--update", "wrote "), ("--update", "ok   "), ("", "ok   ")] {

@@ -8,6 +8,7 @@ use script::page::{Outcome, Unfinished};
 use script::{Options, PageRun, Place, Script};
 
 use super::failure::{Failure, Kind};
+use crate::cli::page::BEHIND_GAP;
 
 /// Whether the seed chooses values in the page's exercises. Its outputs are then right for one seed only.
 pub(super) fn varies(path: &Path) -> bool {
@@ -25,11 +26,13 @@ pub(super) fn other_seeds(script: &Script, first: &PageRun, options: &Options) -
 /// The commands whose output differs from what the page shows, and those that fail without the page saying so.
 pub(super) fn differences(run: &PageRun, page_name: &str) -> Option<Failure> {
     let comparisons = run.comparisons();
+    let behind_gaps = run.list_doubtful_differences();
     let mut text = String::new();
     let mut first_place = None;
 
     for (number, command) in run.page.commands().enumerate() {
-        let problems = problems(run, number, command, comparisons.get(&number));
+        let mut problems = problems(run, number, command, comparisons.get(&number));
+        problems.extend(behind_gaps.contains(&number).then(|| BEHIND_GAP.to_owned()));
         if problems.is_empty() {
             continue;
         }

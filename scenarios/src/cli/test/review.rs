@@ -54,7 +54,9 @@ impl<'a> Review<'a> {
             Change::Snapshot { new, diff: None } => new.text().lines().map(|line| format!("+ {line}\n")).collect(),
             Change::Page(run) => {
                 let outputs = run.page.commands().enumerate().filter_map(|(number, command)| {
-                    Some(format!("$ {}\n{}\n", command.text.trim_end(), run.outcomes.get(&number)?.output.trim_end()))
+                    // The lesson keeps the outputs of the commands that were left out.
+                    let outcome = run.outcomes.get(&number).filter(|_| run.has_whole_output(number, command))?;
+                    Some(format!("$ {}\n{}\n", command.text.trim_end(), outcome.output.trim_end()))
                 });
                 outputs.collect()
             }

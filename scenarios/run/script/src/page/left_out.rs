@@ -18,6 +18,8 @@ pub enum LeftOut {
     NoShell,
     /// It needs this program, or else a feature, that is not simulated.
     NotSimulated(Option<String>),
+    /// It looks for something in the cluster, which a call of this program would have changed for a reader.
+    BehindGap(String),
     /// The recording of this command line does not fit the run.
     StaleRecording(String),
     /// It needs a file that the disk has, but that may not be read.
@@ -43,6 +45,7 @@ impl Display for LeftOut {
             LeftOut::NoShell => f.write_str("no shell in a container is open"),
             LeftOut::NotSimulated(Some(program)) => write!(f, "`{program}` is not simulated"),
             LeftOut::NotSimulated(None) => f.write_str("a part of the command is not simulated"),
+            LeftOut::BehindGap(program) => write!(f, "it may need a call of `{program}` that is not simulated"),
             LeftOut::StaleRecording(line) => write!(f, "`{line}` has to be recorded again"),
             LeftOut::RefusedFile { path, why } => write!(f, "cannot read {path}: {why}"),
         }

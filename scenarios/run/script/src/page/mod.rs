@@ -13,6 +13,7 @@
 //! * `trial` – runs a command in a fork, to see what it does to files.
 //! * `desk` – the files with which the terminal starts.
 //! * `unsimulated` – the commands whose output depends on something that is not simulated.
+//! * `gaps` – what follows when such a command would have changed the cluster.
 //! * `files` – saves the files that the lesson only shows; `edits` – makes the edits that the lesson shows.
 //! * `editors` – the files that the lesson opens in an editor.
 //! * `paths` – the files that a command reads; `targets` – which of these files a block is for.
@@ -42,6 +43,7 @@ mod excerpts;
 mod files;
 pub(crate) mod folder_name;
 mod forks;
+mod gaps;
 pub(crate) mod generated;
 mod highlights;
 mod left_out;
@@ -93,6 +95,8 @@ pub use self::course::{apply as apply_course, list_script_pictures, unmatched_ru
 pub(crate) use self::desk::{Refused, desk, start_of};
 pub use self::desk::{is_marked, start_folder};
 pub(crate) use self::forks::{Forked, Legacy};
+use self::gaps::Gap;
+pub(crate) use self::gaps::explain_by_gap;
 pub use self::left_out::LeftOut;
 pub(crate) use self::moment::{MAX_EVENTS_AHEAD, wait_before};
 pub(crate) use self::readable::readable;
@@ -128,6 +132,9 @@ pub struct Outcome {
     /// The reason in `skipped` as a typed value, for a command that the run has reached.
     #[serde(skip)]
     pub left_out: Option<LeftOut>,
+    /// Set if the output comes from a cluster that lacks the work of an earlier command.
+    #[serde(skip)]
+    pub(crate) gap: Option<Gap>,
     /// Evidence of why the command failed, read from the cluster right after it. Only set in a run for a site.
     #[serde(skip)]
     pub sign: Option<causes::Sign>,

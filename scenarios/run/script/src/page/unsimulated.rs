@@ -7,34 +7,56 @@ use container_data::{Notice, NoticeKind};
 use page::Command;
 use simulation::session::workstation::{CommandFacts, Store, Stored};
 
+use super::gaps::{Gap, reads_unobserved};
 use super::{LeftOut, Outcome};
 
-/// The files and variables that such commands have filled, with the reasons.
+/// What such commands have left behind.
 #[derive(Clone, Default)]
-pub(crate) struct Unsimulated(BTreeMap<Store, LeftOut>);
+pub(crate) struct Unsimulated {
+    /// The files and variables that they have filled, with the reasons.
+    filled: BTreeMap<Store, LeftOut>,
+    /// The cluster if they would have changed it, and the files and variables that were filled from it since.
+    gaps: BTreeMap<Store, Gap>,
+}
 
 impl Unsimulated {
     /// Why the output of a command is not a reader's. `own` is the reason if its own programs lack something.
     pub fn reason(&mut self, facts: &CommandFacts, own: Option<LeftOut>) -> Option<LeftOut> {
-        let inherited = facts.flow.inputs.iter().find_map(|store| self.0.get(store));
-        let reason = own.or_else(|| inherited.cloned());
-
-        for (store, stored) in &facts.flow.outputs {
-            self.note_output(store, *stored, reason.as_ref());
-        }
-        for store in Store::list_exit_codes() {
-            self.note_output(&store, Stored::Computed, reason.as_ref());
-        }
-        reason
+        pass_on(&mut self.filled, facts, own)
     }
 
-    fn note_output(&mut self, store: &Store, stored: Stored, reason: Option<&LeftOut>) {
-        match (stored, reason) {
+    /// The gap of the cluster from which the output of a command comes.
+    pub fn find_gap(&mut self, command: &Command, facts: &CommandFacts) -> Option<Gap> {
+        if facts.cluster.is_some() {
+            self.gaps.remove(&Store::CLUSTER);
+        }
+        let own = self.gaps.get(&Store::CLUSTER).filter(|_| reads_unobserved(command)).cloned();
+        pass_on(&mut self.gaps, facts, own)
+    }
+
+    /// Notes that the cluster has a gap, if a command would have changed it for a reader.
+    pub fn note_gap(&mut self, text: &str, outcome: &Outcome) {
+        if let Some(gap) = Gap::left_by(text, outcome)
+            && !matches!(self.gaps.get(&Store::CLUSTER), Some(Gap::Certain(_)))
+        {
+            self.gaps.insert(Store::CLUSTER, gap);
+        }
+    }
+}
+
+/// Gives what a command has written its own mark, or else the mark of what it has read. Returns that mark.
+fn pass_on<T: Clone>(marks: &mut BTreeMap<Store, T>, facts: &CommandFacts, own: Option<T>) -> Option<T> {
+    let mark = own.or_else(|| facts.flow.inputs.iter().find_map(|store| marks.get(store)).cloned());
+
+    let written = facts.flow.outputs.iter().map(|(store, stored)| (store.clone(), *stored));
+    for (store, stored) in written.chain(Store::list_exit_codes().map(|store| (store, Stored::Computed))) {
+        match (stored, &mark) {
             (Stored::Appended, None) => {}
-            (Stored::Constant, _) | (_, None) => drop(self.0.remove(store)),
-            (_, Some(reason)) => drop(self.0.insert(store.clone(), reason.clone())),
+            (Stored::Constant, _) | (_, None) => drop(marks.remove(&store)),
+            (_, Some(mark)) => drop(marks.insert(store, mark.clone())),
         }
     }
+    mark
 }
 
 /// The reason if a part of a program that a command has called is not simulated. A notice that the page itself shows

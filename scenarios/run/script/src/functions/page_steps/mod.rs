@@ -40,7 +40,8 @@ use crate::drive::{Test, pass_to, pass_until, poll};
 use crate::errors::{Fallible, Problem};
 use crate::host::borrow;
 use crate::page::{
-    Following, LeftOut, Open, Outcome, Unfinished, UnplacedExcerpt, is_about_policies, readable, wait_before,
+    Following, LeftOut, Open, Outcome, Unfinished, UnplacedExcerpt, explain_by_gap, is_about_policies, readable,
+    wait_before,
 };
 
 /// How long to wait for a command that should end by itself. After that it keeps running in its own terminal. [ns]
@@ -244,7 +245,8 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     outcome.has_other_output =
         handles_image || with(call, |following| following.run.page.plan.substitutes.contains_key(&command.line))?;
     report_assumptions(call, command)?;
-    let lack = facts::explain_lack(call, command, &outcome)?;
+    outcome.gap = with(call, |following| following.unsimulated.find_gap(command, &outcome.facts))?;
+    let lack = facts::explain_lack(call, command, &outcome)?.or_else(|| explain_by_gap(command, &outcome));
     let unsimulated = with(call, |following| match lack {
         // An image build counts as run. But its output differs from a real build's, so a variable or a file that
         // receives the output is marked as not simulated.
@@ -256,6 +258,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     let refused = explain_refused(call, &text, &outcome.output)?.filter(|_| !command.fails);
     let is_excused = outcome.is_planned_timeout || unsimulated.is_some() && outcome.exit != Some(0);
     outcome.leave_out(refused.or(unsimulated));
+    with(call, |following| following.unsimulated.note_gap(&text, &outcome))?;
     if !handles_image {
         check_failure(call, command, &outcome)?;
     }
@@ -393,6 +396,9 @@ fn left_out(call: &Call<'_>, mut outcome: Outcome, number: usize, reason: LeftOu
     outcome.leave_out(Some(reason));
     with(call, |following| {
         following.forget_assumptions();
+        if !following.run.page.plan.is_replaced(outcome.line) {
+            following.unsimulated.note_gap(&outcome.command, &outcome);
+        }
         following.run.outcomes.insert(number, outcome);
     })
 }
@@ -527,6 +533,7 @@ pub(crate) fn end_page(call: &Call<'_>) -> Fallible<Dynamic> {
     end_section(call, 0)?;
     facts::update_outcomes(call)?;
     facts::record_generated(call);
+    with(call, |following| following.run.leave_out_shortened())?;
     course::check_failing(call)?;
     Ok(Dynamic::UNIT)
 }

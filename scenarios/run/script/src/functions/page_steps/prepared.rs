@@ -16,7 +16,7 @@ use crate::drive::{pass_to, poll};
 use crate::errors::{Fallible, Problem};
 use crate::functions::terminal::{open, type_in, wait_for_prompt};
 use crate::host::borrow;
-use crate::page::Tries;
+use crate::page::{Outcome, Tries};
 
 /// Where the scripts are on the reader's machine.
 const SCRIPTS: &str = "/opt/lesson";
@@ -37,6 +37,8 @@ pub(super) fn prepare(call: &Call<'_>, directive: &Directive, line: usize) -> Fa
                 if is_sourced { terminal_for(call, &Command::default())?.unwrap_or(main) } else { own_terminal(call)? };
             let before = borrow(call.host).session()?.world().revision();
             if let Some((process, Some(exit))) = run(call, at, if is_sourced { "source" } else { "bash" }, file)? {
+                let outcome = Outcome { facts: read_facts(call, process)?, ..Outcome::default() };
+                with(call, |following| following.unsimulated.note_gap(&format!("bash {file}"), &outcome))?;
                 borrow(call.host).process_ended(process, &exit)?;
             }
             note_set_up(call)?;

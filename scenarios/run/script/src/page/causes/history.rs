@@ -80,10 +80,17 @@ impl History<'_> {
     }
 
     fn cause(&self) -> Option<Cause> {
-        let Turn { outcome, text, .. } = self.own;
-        if let Some(reason) = &outcome.left_out {
-            return (*reason != LeftOut::PrintedAbove).then(|| self.of_left_out(reason));
+        match &self.own.outcome.left_out {
+            None => self.of_failure(),
+            Some(LeftOut::PrintedAbove) => None,
+            // It has run, so its failure may say more about what is missing.
+            Some(reason @ LeftOut::BehindGap(_)) => self.of_failure().or_else(|| Some(self.of_left_out(reason))),
+            Some(reason) => Some(self.of_left_out(reason)),
         }
+    }
+
+    fn of_failure(&self) -> Option<Cause> {
+        let Turn { outcome, text, .. } = self.own;
         // A job in the background, or the beginning of a pipe, fails without an exit code.
         let is_error = |errors: &str| {
             let is_in_pipe = text.contains('|') && messages::sign(text, errors).is_some_and(|it| it != Sign::NoMatch);
@@ -136,6 +143,10 @@ impl History<'_> {
             LeftOut::NotSimulated(program) => {
                 let called = program.clone().filter(|program| text.split_whitespace().next() == Some(program));
                 cause(Owner::Wavetank).with(called.map(|command| Remedy::Show { command }))
+            }
+            LeftOut::BehindGap(program) => {
+                let is_gap = |turn: &Turn<'_>| turn.outcome.left_out == Some(LeftOut::program(program));
+                self.follows(is_gap).unwrap_or_else(|| cause(Owner::Wavetank))
             }
             // The course can give a value only to a placeholder that the page itself has.
             LeftOut::NoValue(blank) if page::placeholders(text).into_iter().any(|it| text[it.range] == *blank) => {
@@ -606,7 +617,7 @@ fn may_write(command: &str) -> bool {
 }
 
 /// Whether a command may leave new objects in the cluster.
-pub(super) fn may_create(command: &str) -> bool {
+pub(in crate::page) fn may_create(command: &str) -> bool {
     let program = program(command);
     let line = command.lines().next().unwrap_or_default().split(" -- ").next().unwrap_or_default();
     let is_opaque = OPAQUE.contains(&program) || program.contains('/');

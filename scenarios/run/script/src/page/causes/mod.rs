@@ -20,6 +20,7 @@ use page::{Omission, Step};
 use simulation::session::ObjectChange;
 
 use self::history::History;
+pub(super) use self::history::may_create;
 pub(crate) use self::observed::{EXTERNAL_ADDRESS, observe, try_later};
 pub(crate) use self::sightings::find_sightings;
 pub use self::sightings::{Seen, Sighting};

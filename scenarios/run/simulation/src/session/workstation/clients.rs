@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use container::{JournalEntry, NodePort, Protocol};
 use inputs::files::{UserFiles, decode_marked};
-use kubectl::{Files, Kubeconfigs};
+use kubectl::{Files, Kubeconfigs, KubectlError};
 use wavetank_engine::World;
 use wavetank_engine::container::files::{FileKind, Files as Tree};
 use wavetank_engine::container::{Container, Pid, Reader, Reply};
@@ -15,7 +15,7 @@ use wavetank_engine::kernel::{Duration, Instant};
 use wavetank_engine::setup::Setup;
 use wavetank_engine::world::evidence::note_kubectl;
 
-use super::data_flow::Side;
+use super::data_flow::{Side, Store};
 use super::machine::absolute;
 use super::tools::Rest;
 use super::{KubectlFailure, Workstation};
@@ -70,6 +70,8 @@ struct Uses {
     passed: usize,
     /// The command that it has started in a container.
     command: Option<CommandId>,
+    /// Whether the typed command has been told that kubectl has asked the cluster.
+    has_passed_cluster: bool,
 }
 
 /// Time between the lines of a log that belong to two commands. Lines are distinguished by their times.
@@ -214,6 +216,7 @@ impl ClientIo<'_> {
     pub fn pass_output(&mut self, process: ProcessId, printed: Vec<(Stream, String)>) {
         self.pass_facts(process);
         self.pass_uses(process);
+        self.pass_use_of_cluster(process);
         self.pass_measurements(process, &printed);
         let Some(client) = self.clients.get(&process) else { return };
         let caller = client.caller;
@@ -305,6 +308,27 @@ impl ClientIo<'_> {
         let Some(command) = station.find_command(*request) else { return };
         for (side, entry) in entries {
             station.facts.of(command).note_entry(side, entry);
+        }
+    }
+
+    /// Tells the typed command that the result of its kubectl depends on the cluster. That of a wrong flag does not.
+    fn pass_use_of_cluster(&mut self, process: ProcessId) {
+        let Some(Client { caller: Caller::Program(request), uses: Some(uses), .. }) = self.clients.get_mut(&process)
+        else {
+            return;
+        };
+        let Some(Running { program: Program::Kubectl(kubectl), .. }) = self.processes.get(&process) else { return };
+        let report = &kubectl.report;
+        let lacks_kind = report.errors.iter().any(|error| matches!(error, KubectlError::UnknownKind { .. }));
+        let has_asked = report.has_accepted_request || !report.refusals.is_empty() || lacks_kind;
+        if uses.has_passed_cluster || !has_asked {
+            return;
+        }
+        uses.has_passed_cluster = true;
+
+        let station = self.station.as_mut().expect("only an open machine has programs");
+        if let Some(command) = station.find_command(*request) {
+            station.facts.of(command).flow.note_input(Store::CLUSTER);
         }
     }
 

@@ -1,4 +1,4 @@
-//! The files and variables through which one typed command passes data to later ones.
+//! The files, the variables and the cluster, through which one typed command passes data to later ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ pub struct DataFlow {
     replaced: BTreeSet<Store>,
 }
 
-/// A file or a variable. All containers count as one, because they may share a volume.
+/// A file, a variable or the cluster. All containers count as one, because they may share a volume.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Store {
     side: Side,
@@ -25,6 +25,7 @@ pub struct Store {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Side {
+    Cluster,
     /// The reader's machine, or a node.
     Machine,
     Container,
@@ -41,6 +42,9 @@ pub enum Stored {
 }
 
 impl Store {
+    /// The cluster as a whole. A command reads it with each request of kubectl, and with HTTP to an address in it.
+    pub const CLUSTER: Store = Store { side: Side::Cluster, name: String::new() };
+
     /// `$?` on the reader's machine and in a container.
     pub fn list_exit_codes() -> [Store; 2] {
         [Side::Machine, Side::Container].map(|side| Store { side, name: "?".to_owned() })
@@ -83,7 +87,7 @@ impl DataFlow {
         }
     }
 
-    fn note_input(&mut self, store: Store) {
+    pub(super) fn note_input(&mut self, store: Store) {
         if !self.replaced.contains(&store) {
             self.inputs.insert(store);
         }

@@ -10,6 +10,7 @@ use wavetank_engine::container::{Address, HttpReply, HttpRequest, NetError, Pack
 use wavetank_engine::objects::{Kind, Uid, json};
 
 use super::TERMINAL;
+use super::data_flow::Store;
 use super::etcd_requests::EtcdRequest;
 use super::hosts::Hosts;
 use crate::session::local::listener_at;
@@ -149,6 +150,9 @@ impl Network<'_> {
             return Route::Reply(reply);
         }
 
+        if matches!(place, Place::Here | Place::At(_)) && self.hosts.station.machine.has_journal() {
+            self.hosts.facts_of_caller().flow.note_input(Store::CLUSTER);
+        }
         match place {
             Place::Here => self.route_local(id, http),
             Place::At(address) => match self.etcd_at(address, http.port) {
