@@ -24,8 +24,10 @@ impl Host {
         if self.page.is_some() || trial.is_some_and(|trial| !trial.is_own || exit.code != 0) {
             return;
         }
-        let Some(report) = self.session.as_ref().and_then(|it| it.command_report(process)).cloned() else { return };
-        let Some(ended) = Ended::read(command, exit, &report) else { return };
+        let Some(session) = &self.session else { return };
+        let Some(report) = session.command_report(process).cloned() else { return };
+        let Some(described) = session.described_command(process) else { return };
+        let ended = Ended { line: command, command: &described, exit, report: &report };
         if let Some(account) = ended.find_impersonated() {
             self.note_empty(place, account, true);
         }

@@ -3,6 +3,7 @@
 //! A failure is expected if the script checks the result (see `effects::results`), or if the script has broken something
 //! and the error is one of an unhealthy server. An unknown flag or a wrong name is an error even then.
 
+use simulation::commands::{self, Command};
 use simulation::session::{Exit, Nanos};
 
 use crate::errors::Place;
@@ -38,16 +39,32 @@ impl FailedCommand {
     }
 }
 
-/// Whether the command failed. The exit codes of some, such as `diff`, are results.
-pub(crate) fn failed(command: &str, exit: &Exit) -> bool {
-    let mut words = command.split_whitespace().skip(1).filter(|word| !word.starts_with('-'));
-    let answers = match (words.next(), words.next()) {
-        (Some("diff"), _) if command.starts_with("kubectl ") => exit.code == 1,
-        (Some("diff"), _) | (Some("auth"), Some("can-i")) => exit.stderr.is_empty() && exit.code == 1,
-        // It passes on the code of the command before it.
-        _ => command.trim() == "exit",
-    };
-    exit.code != 0 && exit.code != INTERRUPTED && !answers
+/// Whether a command line failed. The exit codes of some commands, such as `diff`, are results.
+pub(crate) fn failed(line: &str, exit: &Exit) -> bool {
+    // `exit` passes on the code of the command before it.
+    if !is_error(exit) || line.trim() == "exit" {
+        return false;
+    }
+    // The code is that of the last command, or of the first if that has ended a list with `&&`.
+    let commands = commands::describe_all(line);
+    let is_last_answer = commands.last().is_some_and(|last| answers(last, exit));
+    let is_first_answer = exit.stderr.is_empty() && commands.first().is_some_and(|first| answers(first, exit));
+    !is_last_answer && !is_first_answer
+}
+
+/// Whether the exit code means neither success nor Ctrl-C.
+pub(crate) fn is_error(exit: &Exit) -> bool {
+    exit.code != 0 && exit.code != INTERRUPTED
+}
+
+/// Whether the exit code means "they differ" or "no".
+pub(crate) fn answers(command: &Command, exit: &Exit) -> bool {
+    // Such as `git diff`.
+    let is_other_diff = command.verb.is_empty() && command.operands.first().is_some_and(|word| word == "diff");
+    match command.name().as_str() {
+        "diff" => exit.code == 1,
+        name => (name == "auth can-i" || is_other_diff) && exit.code == 1 && exit.stderr.is_empty(),
+    }
 }
 
 /// The most useful line of an error message.
@@ -100,6 +117,9 @@ mod tests {
     #[test]
     fn an_exit_code_that_answers_is_no_failure() {
         assert!(!failed("kubectl diff -f -", &exit(1, "")));
+        assert!(!failed("kubectl -n shop diff -f -", &exit(1, "")));
+        assert!(!failed("cat a.yaml | kubectl diff -f -", &exit(1, "")));
+        assert!(failed("kubectl diff -f a.yaml; kubectl get pod x", &exit(1, "Error from server (NotFound)")));
         assert!(!failed("kubectl auth can-i create pods", &exit(1, "")));
         assert!(!failed("kubectl get pods -w", &exit(INTERRUPTED, "")));
         assert!(failed("kubectl diff -f -", &exit(2, "error: unknown flag")));
