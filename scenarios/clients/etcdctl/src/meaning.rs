@@ -16,17 +16,18 @@ pub fn describe_command(tool: Tool, argv: &[String]) -> Command {
     command.verb = verb.to_owned();
     command.subcommand = subcommand.to_owned();
     command.effect = row.effect;
+    command.is_endless = row.is_endless;
 
     let known = list_known_flags(tool, target);
     let Ok(line) = parse(&rest, known.clone()) else { return Command { has_unknown_flag: true, ..command } };
     if line.on("help") {
-        return Command { effect: Effect::Local, ..command };
+        return Command { effect: Effect::Local, is_endless: false, ..command };
     }
     for flag in known.iter().filter(|flag| line.is_set(flag.name)) {
         command.flags.insert(flag.name, line.list(flag.name));
     }
     let has_program = row.name == "lock" && line.args.len() > 1;
-    command.is_endless = row.is_endless && !has_program && !line.on("once");
+    command.is_endless &= !has_program && !line.on("once");
     command.operands = line.args;
     command.after_dash = command.operands.split_off(line.dash.unwrap_or(command.operands.len()));
     command

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use script::words::{self, Program};
 use serde::de::DeserializeOwned;
+use simulation::commands::{self, Effect};
 use simulation::history::SETTLING;
 use simulation::kinds::kind_of;
 use simulation::session::stored::Prefix;
@@ -58,7 +59,8 @@ impl Cluster {
             return Err(Error::of_argument(command)(format!("this method runs kubectl, not {}", other.name())));
         }
 
-        if line.words.iter().any(|word| word == "drain" || word.ends_with(":NoExecute")) {
+        let asked = commands::describe("kubectl", &line.words);
+        if asked.effect == Effect::Drains || asked.operands.iter().any(|word| word.ends_with(":NoExecute")) {
             self.drains.push(self.session.now());
         }
         let process = self.session.start_kubectl(line.words, line.stdin);

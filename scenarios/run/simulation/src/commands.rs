@@ -1,17 +1,38 @@
 //! Hands a command line to the parser of its program, which says what it is meant to do.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use etcdctl::Tool;
 pub use protocol::command::{Command, Effect};
 use protocol::trace::What;
+use regex::Regex;
 use wavetank_engine::container::shell::Survey;
 
 /// Stands for a word that the shell has yet to expand, such as `$POD`.
 pub const UNEXPANDED: &str = "$";
 
-/// Describes a program and its arguments.
+/// `<pod name>`, as lessons have it. The shell would take it for two redirections.
+static PLACEHOLDER: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(^|[^<])<[A-Za-z](?:[A-Za-z0-9 ._-]*[A-Za-z0-9])?>").expect("a valid pattern"));
+
+/// Describes a program and its arguments, of which some may be [`UNEXPANDED`].
 pub fn describe(program: &str, arguments: &[String]) -> Command {
+    let command = ask_parser(program, arguments);
+    if command.effect != Effect::Unknown || !arguments.iter().any(|word| word == UNEXPANDED) {
+        return command;
+    }
+
+    // In `kubectl --context=$NAME get pods`, what stands in the place of the verb is a flag.
+    let mut rest: Vec<String> = Vec::new();
+    for word in arguments {
+        if word != UNEXPANDED || rest.last().is_some_and(|last| last.starts_with('-') && !last.contains('=')) {
+            rest.push(word.clone());
+        }
+    }
+    Some(ask_parser(program, &rest)).filter(|other| other.effect != Effect::Unknown).unwrap_or(command)
+}
+
+fn ask_parser(program: &str, arguments: &[String]) -> Command {
     match program.rsplit('/').next().unwrap_or(program) {
         "kubectl" | "k" => kubectl::describe_command(arguments),
         "etcdctl" => etcdctl::describe_command(Tool::Etcdctl, arguments),
@@ -42,12 +63,13 @@ fn describe_words(line: &str) -> Command {
 /// such as `sudo` or `xargs`. Commands that are built into the shell, such as `echo`, are left out.
 pub fn describe_all(line: &str) -> Vec<Command> {
     let mut commands = Vec::new();
-    for call in &Survey::of(&["bash", "-c", line]).calls {
+    let script = PLACEHOLDER.replace_all(line, "${1}$${placeholder}");
+    for call in &Survey::of(&["bash", "-c", &*script]).calls {
         let arguments = Vec::from_iter(call.args.iter().map(|word| word.as_deref().unwrap_or(UNEXPANDED).to_owned()));
         add_call(&mut commands, &call.program, &arguments);
     }
 
-    // The shell refuses some lines that a script may pass to kubectl, and those of a lesson with a `<placeholder>`.
+    // The shell refuses some lines that a script may pass to kubectl, and the first line of a longer command.
     if commands.is_empty() {
         let words = Vec::from_iter(line.lines().next().unwrap_or(line).split_whitespace().map(str::to_owned));
         let code = words.split(|word| word.starts_with('#')).next().unwrap_or(&words);
@@ -62,6 +84,11 @@ pub fn describe_all(line: &str) -> Vec<Command> {
 /// The runs of kubectl among [`describe_all`].
 pub fn describe_kubectl(line: &str) -> Vec<Command> {
     describe_all(line).into_iter().filter(Command::is_kubectl).collect()
+}
+
+/// Whether a line of the shell runs kubectl with this verb.
+pub fn has_verb(line: &str, verb: &str) -> bool {
+    describe_kubectl(line).iter().any(|command| command.verb == verb)
 }
 
 fn add_call(commands: &mut Vec<Command>, program: &str, arguments: &[String]) {
@@ -90,7 +117,8 @@ mod tests {
             ("sudo timeout 5 kubectl --context a logs -f web | grep ready", "logs"),
             ("minikube kubectl -- rollout status deploy/web", "rollout status"),
             ("cat <<EOF | kubectl apply -f -", "apply"),
-            ("kubectl -nshop drain <node>", "drain"),
+            ("kubectl -n <your namespace> drain <node>", "drain"),
+            ("etcdctl --endpoints=$ALL --cert $CERT --key=$KEY watch /", "watch"),
             ("apt install kubectl kubeadm; echo kubectl get pods", ""),
         ] {
             let known = describe_all(line).into_iter().map(|command| command.name()).filter(|name| !name.is_empty());

@@ -58,14 +58,14 @@ fn candidates(session: &Session, at: TerminalId, words: &[&str], word: &str) -> 
 }
 
 fn of_kubectl(session: &Session, words: &[&str], word: &str) -> Vec<String> {
-    let is_value = |place: usize| place > 0 && matches!(words[place - 1], "-n" | "--namespace" | "-o" | "-l" | "-c");
-    let operands = (0..words.len()).filter(|place| !words[*place].starts_with('-') && !is_value(*place));
-    let operands: Vec<&str> = operands.map(|place| words[place]).collect();
+    let command = kubectl::describe_command(&Vec::from_iter(words.iter().map(|word| (*word).to_owned())));
+    let name = command.name();
+    let operands = Vec::from_iter(name.split_whitespace().chain(command.operands.iter().map(String::as_str)));
     if word.starts_with('-') {
         return kubectl::flag_names(&operands).into_iter().map(|name| format!("--{name}")).collect();
     }
     let verbs = kubectl::verbs();
-    let namespace = namespace(words);
+    let namespace = command.namespace.as_deref().unwrap_or("default");
     let Some((verb, rest)) = operands.split_first() else { return verbs.keys().map(|it| (*it).to_owned()).collect() };
     let below = verbs.get(verb).into_iter().flatten().filter_map(|words| words.split(' ').next());
     let below: Vec<String> = below.map(str::to_owned).collect();

@@ -3,6 +3,7 @@
 use etcdctl::Tool;
 use rhai::{Dynamic, Engine, Map, NativeCallContext};
 use serde_json::Value;
+use simulation::commands::Effect;
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
 
@@ -278,10 +279,9 @@ fn read_any(call: &Call<'_>, command: usize, stdin: usize, program: Program) -> 
 
 /// Whether a command watches until it is stopped.
 fn watches(words: &[String]) -> bool {
-    const FLAGS: [&str; 5] = ["-w", "--watch", "--watch=true", "--watch-only", "--watch-only=true"];
-    let verb = words.iter().find(|word| !word.starts_with('-'));
-    verb.is_some_and(|verb| verb == "get" || verb == "events")
-        && words.iter().any(|word| FLAGS.contains(&word.as_str()))
+    let command = kubectl::describe_command(words);
+    // A log ends with its container.
+    command.is_endless && command.effect == Effect::Reads && command.verb != "logs"
 }
 
 /// Runs a program to its end.

@@ -2,6 +2,7 @@
 //! with the nodes that its commands name, and what they need besides.
 
 use page::{Directive, Page, Step};
+use simulation::commands::has_verb;
 use simulation::project::ProjectFile;
 
 use super::nodes::Nodes;
@@ -50,7 +51,7 @@ fn like_the_readers(page: &Page) -> Vec<Key> {
 
     let mut keys = vec![("like", format!("{like:?}")), ("nodes", format!("[{nodes}]"))];
     keys.extend(plane);
-    if has(&["kubectl top ", "autoscale", "metrics-server"]) {
+    if page.commands().any(|command| has_verb(&command.text, "top")) || has(&["autoscale", "metrics-server"]) {
         keys.push(("metrics_server", if installs { NOT_YET_INSTALLED } else { "true" }.to_owned()));
     }
     if shows_balancer(page) {

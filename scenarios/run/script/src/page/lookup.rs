@@ -2,6 +2,7 @@
 
 use page::{Object, Placeholder};
 use serde_json::Value;
+use simulation::commands::describe_kubectl;
 use simulation::session::Session;
 use wavetank_engine::objects::{Kind, json};
 
@@ -65,11 +66,8 @@ impl Lookup<'_> {
 }
 
 /// The namespace that a call of kubectl names.
-pub(super) fn namespace_in(command: &str) -> Option<&str> {
-    let options = command.split(" -- ").next()?.split('|').next()?;
-    let words = options.split([' ', '\n', '\\', '=', '"', '\'']).filter(|word| !word.is_empty());
-    let of_kubectl = words.skip_while(|word| !matches!(*word, "kubectl" | "k"));
-    let name = of_kubectl.skip_while(|word| !matches!(*word, "-n" | "--namespace")).nth(1)?;
+pub(super) fn namespace_in(command: &str) -> Option<String> {
+    let name = describe_kubectl(command).iter().find_map(|command| command.flag("namespace").map(str::to_owned))?;
     name.starts_with(|c: char| c.is_ascii_lowercase() || c.is_ascii_digit()).then_some(name)
 }
 

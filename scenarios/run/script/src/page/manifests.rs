@@ -2,16 +2,13 @@
 
 use page::{Command, Place, Step};
 use simulation::assumptions::LessonAssumption;
+use simulation::commands::{self, Effect, describe_kubectl};
 use simulation::session::Session;
 use simulation::session::workstation::TerminalId;
 use wavetank_engine::objects::Kind;
 
 use super::Following;
 use super::edits::{is_whole, subject};
-
-/// Verbs of kubectl that need the object which they name.
-const OF_EXISTING: [&str; 11] =
-    ["annotate", "describe", "exec", "expose", "get", "label", "logs", "patch", "port-forward", "rollout", "scale"];
 
 /// The words of a command, without comments and what is for a container.
 fn words(text: &str) -> Vec<&str> {
@@ -21,9 +18,19 @@ fn words(text: &str) -> Vec<&str> {
 
 /// Whether a command creates objects from files.
 pub(super) fn applies(text: &str) -> bool {
-    let words = words(text);
-    let has = |wanted: &[&str]| words.iter().any(|word| wanted.contains(word));
-    has(&["apply", "create", "replace"]) && has(&["-f", "-Rf", "-k", "--filename"])
+    describe_kubectl(text).iter().any(|command| {
+        let has_files = command.has("filename") || command.has("kustomize");
+        has_files && matches!(command.verb.as_str(), "apply" | "create" | "replace")
+    })
+}
+
+/// Whether the objects that a command names have to exist.
+pub(super) fn needs_objects(command: &commands::Command) -> bool {
+    match command.effect {
+        Effect::Local | Effect::Unknown => false,
+        Effect::Creates | Effect::Ensures => matches!(command.verb.as_str(), "edit" | "expose"),
+        _ => !command.has("dry-run"),
+    }
 }
 
 impl Following {
@@ -32,8 +39,9 @@ impl Following {
     pub fn apply_first(&mut self, session: &mut Session, at: TerminalId, command: &Command) -> Option<String> {
         let named = words(&command.text);
         let misses = command.fails || command.shown.as_ref().is_some_and(|shown| shown.text.contains("not found"));
-        let needs =
-            matches!(named.first(), Some(&("kubectl" | "k"))) && named.iter().any(|it| OF_EXISTING.contains(it));
+        let asked = describe_kubectl(&command.text);
+        let needs = matches!(named.first(), Some(&("kubectl" | "k")))
+            && asked.iter().any(|it| needs_objects(it) && it.verb != "delete");
         if misses || !needs || command.place != Place::Machine {
             return None;
         }
@@ -54,13 +62,13 @@ impl Following {
             api::resources::Resource::find(word).is_ok_and(|resource| resource.kind == kind)
                 || known == Kind::Pod && matches!(*word, "exec" | "logs" | "port-forward")
         };
-        let is_elsewhere =
-            named.iter().any(|it| matches!(*it, "-n" | "--namespace")) != text.contains("\n  namespace:");
+        let is_elsewhere = asked.iter().any(|it| it.namespace.is_some()) != text.contains("\n  namespace:");
         let exists = session.world().objects(known).iter().any(|object| *object.meta().name == *name);
         let is_handled = page.commands().filter(|other| other.line > line).any(|other| {
             let is_between = other.line < command.line;
             let words = words(&other.text);
-            let makes = ["create", "delete", "expose", "run"].iter().any(|verb| words.contains(verb));
+            let makes =
+                describe_kubectl(&other.text).iter().any(|it| it.effect == Effect::Creates || it.verb == "delete");
             applies(&other.text) && (is_between || file.is_some_and(|file| other.text.contains(file)))
                 || is_between && makes && words.contains(&name.as_str())
         });

@@ -5,6 +5,7 @@
 //! true then. If waiting brings the output no closer to the page's, the command is typed at once.
 
 use page::{Command, Place};
+use simulation::commands::{Effect, describe_kubectl};
 use simulation::session::workstation::TerminalId;
 use simulation::session::{Nanos, Session};
 
@@ -18,12 +19,12 @@ pub(crate) const MAX_EVENTS_AHEAD: u64 = 50_000;
 
 /// Whether a command prints the present state and ends.
 fn only_looks(text: &str) -> bool {
-    let words: Vec<&str> = text.split_whitespace().collect();
-    let has = |wanted: &[&str]| words.iter().any(|word| wanted.contains(word));
-    matches!(words.first(), Some(&("kubectl" | "k")))
-        && has(&["get", "describe", "logs", "events"])
-        && !has(&["-w", "--watch", "--watch-only", "--follow", "&", "&&", "exec", "run"])
-        && !(has(&["logs"]) && has(&["-f"]))
+    let commands = describe_kubectl(text);
+    let mut words = text.split_whitespace();
+    matches!(words.next(), Some("kubectl" | "k"))
+        && !words.any(|word| matches!(word, "&" | "&&"))
+        && commands.iter().all(|command| command.effect == Effect::Reads && !command.is_endless)
+        && commands.iter().any(|command| matches!(command.verb.as_str(), "get" | "describe" | "logs" | "events"))
 }
 
 /// How long to wait before a command is typed as `text`.

@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 use page::{Command, Object, Place, Placeholder};
 use regex::Regex;
 use simulation::assumptions::LessonAssumption;
+use simulation::commands::describe_kubectl;
 use simulation::session::Session;
 use simulation::session::workstation::{CommandJournal, is_program};
 use wavetank_engine::distribution::STATIC_PODS;
@@ -14,13 +15,11 @@ use wavetank_engine::objects::{Kind, json};
 
 use super::highlights::without_highlights;
 use super::lookup::{Lookup, namespace_in};
+use super::manifests::needs_objects;
 use super::{Following, LeftOut, blanks};
 
 /// The port at which etcd serves clients.
 const ETCD: u64 = 2_379;
-/// Verbs of kubectl that name objects which exist.
-const OF_EXISTING: [&str; 11] =
-    ["annotate", "attach", "cp", "delete", "describe", "edit", "exec", "get", "label", "logs", "port-forward"];
 
 impl Following {
     /// The error says what is missing.
@@ -101,9 +100,11 @@ impl Following {
     /// What a blank in a command stands for: what the outputs have, unless a name in the cluster fits its words better.
     fn value_of(&self, blank: &Placeholder, command: &str, session: &Session) -> Option<String> {
         let done = self.run.outcomes.values().rev().filter(|outcome| outcome.exit == Some(0));
-        let mut contexts = done.filter(|outcome| outcome.command.contains("set-context --current"));
+        let sets_context =
+            |line: &str| describe_kubectl(line).iter().any(|it| it.subcommand == "set-context" && it.has("current"));
+        let mut contexts = done.filter(|outcome| sets_context(&outcome.command));
         let namespace = namespace_in(command).or_else(|| contexts.find_map(|outcome| namespace_in(&outcome.command)));
-        let lookup = Lookup { session, namespace: namespace.unwrap_or("default"), blank };
+        let lookup = Lookup { session, namespace: namespace.as_deref().unwrap_or("default"), blank };
 
         let Some(printed) = page::fill(blank, &self.printed) else { return lookup.value() };
         let in_cluster = matches!(blank.object, Some(Object::Named(_))).then(|| lookup.value()).flatten();
@@ -138,7 +139,8 @@ impl Following {
         let line = line.split(" #").next().unwrap_or_default().split(" -- ").next().unwrap_or_default();
         let words: Vec<&str> = line.split(|c: char| !c.is_ascii_alphanumeric() && !matches!(c, '-' | '.')).collect();
         let misses = command.fails || command.shown.as_ref().is_some_and(|shown| shown.text.contains("not found"));
-        if misses || !matches!(words[0], "kubectl" | "k") || !words.iter().any(|word| OF_EXISTING.contains(word)) {
+        if misses || !matches!(words[0], "kubectl" | "k") || !describe_kubectl(&command.text).iter().any(needs_objects)
+        {
             return;
         }
         let of_pods = words.iter().any(|word| matches!(*word, "attach" | "exec" | "logs" | "po" | "pod" | "pods"))

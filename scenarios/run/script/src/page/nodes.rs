@@ -1,15 +1,11 @@
 //! The nodes that a page names.
 
 use page::{Directive, Page, Place, Step};
+use simulation::commands::{Command, Effect, UNEXPANDED, describe_kubectl};
 use wavetank_engine::distribution::STATIC_PODS;
 
 /// Maximum number of nodes that a page names.
 const MAX_NODES: usize = 20;
-/// Verbs that `node NAME` follows, and those that take only nodes.
-const OF_OBJECTS: [&str; 7] = ["annotate", "describe", "edit", "get", "label", "taint", "top"];
-const OF_NODES: [&str; 3] = ["cordon", "drain", "uncordon"];
-/// Flags with a value as a word of its own.
-const WITH_VALUE: [&str; 9] = ["-n", "-l", "-o", "-L", "-f", "--namespace", "--selector", "--output", "--timeout"];
 /// The nodes of the playgrounds for Kubernetes' exams. Their courses use the names anywhere, and rely on both.
 const PLAYGROUND: [&str; 2] = ["controlplane", "node01"];
 
@@ -124,33 +120,23 @@ fn named_nodes(line: &str) -> Vec<String> {
         }
         _ => return Vec::new(),
     }
-    let mut plain = Vec::new();
-    while let Some(word) = words.next() {
-        if WITH_VALUE.contains(&word) {
-            words.next();
-        } else if matches!(word, "--" | "&&" | ";")
-            || word.contains(['$', '`'])
-            || word.starts_with(['#', '>', '|'])
-            || word.starts_with("2>")
-        {
-            // Another command begins, or a comment.
-            break;
-        } else if !word.starts_with('-') {
-            plain.push(word.trim_end_matches(';'));
-            if word.ends_with(';') {
-                break;
-            }
+    let commands = describe_kubectl(line);
+    commands.iter().flat_map(list_node_operands).filter(|name| is_name(name)).map(str::to_owned).collect()
+}
+
+fn list_node_operands(command: &Command) -> Vec<&str> {
+    let operands = Vec::from_iter(command.operands.iter().map(String::as_str).take_while(|word| *word != UNEXPANDED));
+    if matches!(command.name().as_str(), "cordon" | "drain" | "uncordon" | "top node") {
+        return operands;
+    }
+    // A page may delete a node that only its own cluster has had.
+    let takes_kind = !matches!(command.effect, Effect::Creates | Effect::Enters) && command.verb != "delete";
+    match operands[..] {
+        ["node" | "nodes" | "no", ..] if takes_kind => operands[1..].to_vec(),
+        _ => {
+            operands.into_iter().filter_map(|word| word.strip_prefix("node/").or(word.strip_prefix("nodes/"))).collect()
         }
     }
-    let names: Vec<&str> = match plain.as_slice() {
-        [verb, names @ ..] if OF_NODES.contains(verb) => names.to_vec(),
-        [verb, "node" | "nodes" | "no", names @ ..] if OF_OBJECTS.contains(verb) => names.to_vec(),
-        [_, names @ ..] => {
-            names.iter().filter_map(|word| word.strip_prefix("node/").or(word.strip_prefix("nodes/"))).collect()
-        }
-        [] => Vec::new(),
-    };
-    names.into_iter().filter(|name| is_name(name)).map(str::to_owned).collect()
 }
 
 /// Whether a word can be a node's name, and is none of the names that the cluster has anyway.
@@ -172,6 +158,7 @@ mod tests {
     fn commands_name_nodes() {
         assert_eq!(named_nodes("kubectl label nodes node01 disktype=ssd"), ["node01"]);
         assert_eq!(named_nodes("kubectl -n kube-system drain worker-9 --ignore-daemonsets"), ["worker-9"]);
+        assert_eq!(named_nodes("kubectl --context lab drain --grace-period 5 worker-9"), ["worker-9"]);
         assert_eq!(named_nodes("kubectl get node/a.b -o wide"), ["a.b"]);
         for other in
             ["kubectl get nodes", "kubectl describe pod web", "kubectl cordon $NODE", "echo node/x", SUBSTITUTED]

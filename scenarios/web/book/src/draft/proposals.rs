@@ -34,7 +34,9 @@ pub(super) fn list_prerequisites(attempt: &Attempt, path: &str) -> Vec<Proposal>
             let mut statuses = problem.details.facts.list_refusals().map(|refusal| &refusal.status);
             statuses.any(|status| status.is_not_found() && names.contains(&status.details.name.as_str()))
         };
-        let is_opaque = !command.starts_with("kubectl ") || command.contains(" -f ") || command.contains(" -k ");
+        let asked = simulation::commands::describe_kubectl(command);
+        let has_files = asked.iter().any(|it| it.has("filename") || it.has("kustomize"));
+        let is_opaque = !command.starts_with("kubectl ") || has_files;
         let mut later = attempt.list_problems().filter(|problem| problem.line > *line);
         later.any(|problem| is_opaque || misses_name(problem))
     };

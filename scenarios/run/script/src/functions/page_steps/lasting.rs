@@ -1,5 +1,6 @@
 //! Which commands keep running until they are stopped.
 
+use simulation::commands::{self, Command, Effect, UNEXPANDED};
 use wavetank_engine::container::shell::{Call, Survey, is_shell};
 
 use crate::page::TIMED_OUT;
@@ -19,7 +20,7 @@ enum When {
 }
 
 #[rustfmt::skip]
-const PROGRAMS: [(&[&str], When); 14] = [
+const PROGRAMS: [(&[&str], When); 13] = [
     (&["htop", "redis-server", "socat", "watch"], When::Always),
     (&["top"], When::Without(&[], "n")),
     (&["ping", "ping6", "tcpdump"], When::Without(&["--count"], "cw")),
@@ -31,7 +32,6 @@ const PROGRAMS: [(&[&str], When); 14] = [
     (&["nginx"], When::With(&["daemon off;"], "")),
     (&["python", "python3"], When::With(&["http.server", "SimpleHTTPServer"], "")),
     (&["sleep"], When::With(&["infinity", "inf"], "")),
-    (&["etcdctl"], When::With(&["watch", "keep-alive", "lock", "elect"], "")),
     (&["redis-cli"], When::With(&["monitor", "MONITOR", "subscribe", "SUBSCRIBE", "psubscribe", "--stat"], "")),
     (&["minikube"], When::With(&["tunnel", "dashboard", "mount"], "")),
 ];
@@ -114,9 +114,10 @@ fn has_and_after_timeout(text: &str) -> bool {
     words.any(|word| word == "timeout")
 }
 
-/// A program and those of its arguments that are no variables.
+/// A program and its arguments.
 fn list_words(call: &Call) -> Vec<String> {
-    [&call.program].into_iter().chain(call.args.iter().flatten()).cloned().collect()
+    let arguments = call.args.iter().map(|word| word.as_deref().unwrap_or(UNEXPANDED));
+    [call.program.as_str()].into_iter().chain(arguments).map(str::to_owned).collect()
 }
 
 /// `kubectl get pods -w` of `timeout -s INT 20 kubectl get pods -w`.
@@ -124,7 +125,8 @@ fn find_limited_program(words: &[String]) -> Option<&[String]> {
     if name(words) != "timeout" {
         return None;
     }
-    let is_own = |word: &&String| word.starts_with(|c: char| c == '-' || c.is_ascii_digit() || c.is_ascii_uppercase());
+    let is_own =
+        |word: &&String| word.starts_with(|c: char| "-$".contains(c) || c.is_ascii_digit() || c.is_ascii_uppercase());
     let arguments = &words[1..];
     Some(&arguments[arguments.iter().take_while(is_own).count()..])
 }
@@ -145,16 +147,14 @@ pub(super) fn read_attention(text: &str) -> Option<Attention> {
     for call in survey.calls.iter().filter(|call| !call.is_in_background) {
         let words = list_words(call);
         let words = find_limited_program(&words).unwrap_or(&words);
-        let has_verb = |wanted: &[&str]| verbs(words).any(|verb| wanted.contains(&verb));
+        let command = describe(words);
         match name(words) {
             "watch" => return Some(Attention::Watches),
             "tail" | "journalctl" if lasts(words, 0) => return Some(Attention::Watches),
-            "kubectl" | "k" if has_verb(&["events", "get", "logs"]) && lasts(words, 0) => {
+            _ if command.is_kubectl() && command.effect == Effect::Reads && command.is_endless => {
                 return Some(Attention::Watches);
             }
-            "kubectl" | "k" if has_verb(&["wait"]) || has_verb(&["rollout"]) && has_verb(&["status"]) => {
-                found = Some(Attention::Waits);
-            }
+            _ if command.effect == Effect::Waits => found = Some(Attention::Waits),
             _ => {}
         }
     }
@@ -168,25 +168,18 @@ pub(super) fn is_wait(text: &str) -> bool {
 
 /// Whether a program is `kubectl run` or `attach`, which ends with its container.
 pub(super) fn follows_container(words: &[String]) -> bool {
-    matches!(name(words), "kubectl" | "k") && verbs(words).any(|verb| matches!(verb, "run" | "attach"))
+    matches!(describe(words).verb.as_str(), "run" | "attach")
 }
 
 /// The local ports of `kubectl port-forward` and `kubectl proxy` in a command line, if they are no variables.
 pub(super) fn local_ports(text: &str) -> Vec<u16> {
     const PROXY_PORT: u16 = 8001;
-    if !text.contains("port-forward") && !text.contains("proxy") {
-        return Vec::new();
-    }
-
     let mut ports = Vec::new();
-    for call in &Survey::of(&["bash", "-c", text]).calls {
-        let words = list_words(call);
-        let port = |word: &String| word.split(':').next()?.rsplit('=').next()?.parse::<u16>().ok();
-        let mut named = words.iter().filter_map(port);
-        match (name(&words), verbs(&words).find(|verb| matches!(*verb, "port-forward" | "proxy"))) {
-            (_, Some("port-forward")) => ports.extend(named),
-            ("kubectl" | "k", Some(verb)) if words[1] == verb => ports.push(named.next().unwrap_or(PROXY_PORT)),
-            _ => {}
+    for command in commands::describe_kubectl(text).iter().filter(|command| command.effect == Effect::Forwards) {
+        if command.verb == "proxy" {
+            ports.push(command.flag("port").and_then(|port| port.parse().ok()).unwrap_or(PROXY_PORT));
+        } else {
+            ports.extend(command.operands.iter().filter_map(|word| word.split(':').next()?.parse::<u16>().ok()));
         }
     }
     ports
@@ -196,19 +189,14 @@ fn name(words: &[String]) -> &str {
     words.first().map_or("", |name| name.rsplit('/').next().unwrap_or(name))
 }
 
-/// The first operands, among which is the verb: an option before it may have a value.
-fn verbs(words: &[String]) -> impl Iterator<Item = &str> {
-    let own = words.iter().skip(1).map(String::as_str).take_while(|word| *word != "--");
-    own.filter(|word| !word.starts_with('-')).take(3)
+fn describe(words: &[String]) -> Command {
+    words.split_first().map_or_else(Command::default, |(program, arguments)| commands::describe(program, arguments))
 }
 
 /// `argv`: a shell with its arguments.
 fn script_lasts(argv: &[impl AsRef<str>], depth: usize) -> bool {
     let survey = Survey::of(argv);
-    let mut awaited = survey.calls.iter().filter(|call| !call.is_in_background).map(|call| {
-        let args = call.args.iter().map(|arg| arg.clone().unwrap_or_else(|| "$".to_owned()));
-        [call.program.clone()].into_iter().chain(args).collect::<Vec<_>>()
-    });
+    let mut awaited = survey.calls.iter().filter(|call| !call.is_in_background).map(list_words);
     survey.has_endless_loop
         || argv.iter().any(|word| word.as_ref().contains("for ((;;))"))
         || awaited.any(|words| lasts(&words, depth))
@@ -226,16 +214,9 @@ fn lasts(words: &[String], depth: usize) -> bool {
     };
     match name(words) {
         name if is_shell(name) => script_lasts(words, depth + 1),
-        "kubectl" | "k" => {
-            let own = arguments.iter().take_while(|word| *word != "--").count();
-            let has_flag = |flags: &[&str]| arguments[..own].iter().any(|word| flags.contains(&word.as_str()));
-            verbs(words).any(|verb| match verb {
-                "get" | "events" => has_flag(&["-w", "--watch", "--watch=true", "--watch-only"]),
-                "logs" => has_flag(&["-f", "--follow", "--follow=true"]),
-                "port-forward" | "proxy" => true,
-                "exec" | "debug" => arguments.get(own + 1..).is_some_and(|inside| lasts(inside, depth + 1)),
-                _ => false,
-            })
+        "kubectl" | "k" | "etcdctl" => {
+            let command = describe(words);
+            command.is_endless || command.effect == Effect::Enters && lasts(&command.after_dash, depth + 1)
         }
         name => PROGRAMS.iter().find(|(names, _)| names.contains(&name)).is_some_and(|(_, when)| match when {
             When::Always => true,
@@ -257,6 +238,7 @@ mod tests {
             "sudo ETCDCTL_API=3 etcdctl --cert=a watch /",
             "date && nc -lk -p 80 2>&1",
             "ping web # until -c",
+            "kubectl --context a -n $NS --request-timeout 1m get pods -Aw",
         ] {
             assert!(line_lasts(text), "{text}");
         }

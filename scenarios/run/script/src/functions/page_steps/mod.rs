@@ -19,6 +19,7 @@ use page::{Command, Directive, Place, Step};
 use regex::Regex;
 use rhai::{Dynamic, Map};
 use simulation::assumptions::LessonAssumption;
+use simulation::commands::has_verb;
 use simulation::session::workstation::{Awaited, CommandJournal, TerminalId};
 use simulation::session::{Exit, Nanos, ProcessId};
 use simulation::transcript::Kind;
@@ -350,7 +351,7 @@ fn without_waiting(call: &Call<'_>, text: String, number: usize) -> Fallible<Str
         let next = following.run.page.commands().nth(number + 1).filter(|next| !line_lasts(&next.text));
         let is_seen = next.and_then(|next| next.shown.as_ref()).is_some_and(|shown| shown.text.contains("Terminating"));
         let is_plain = !text.contains(['&', '|', ';', '#', '\n']) && !text.contains("--wait");
-        if !(is_seen && is_plain && text.starts_with("kubectl delete ")) {
+        if !(is_seen && is_plain && text.starts_with("kubectl ") && has_verb(&text, "delete")) {
             return text;
         }
         following.assume(LessonAssumption::Meanwhile, "kubectl delete", "");

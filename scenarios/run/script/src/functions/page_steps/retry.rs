@@ -1,6 +1,7 @@
 //! The failures after which a reader waits and types the command again, because an add-on is still starting.
 
 use page::Command;
+use simulation::commands::has_verb;
 use simulation::session::workstation::KubectlFailure;
 use simulation::session::{ChangeKind, Nanos, ProcessId};
 
@@ -36,8 +37,7 @@ pub(super) fn find_reason(
     let lacks_metrics = |failure: &KubectlFailure| {
         failure.message.contains("not available") || failure.message.contains("podmetrics.metrics.k8s.io")
     };
-    if text.contains("kubectl top") && facts.failures.iter().any(lacks_metrics) && host.session()?.has_metrics_server()
-    {
+    if has_verb(text, "top") && facts.failures.iter().any(lacks_metrics) && host.session()?.has_metrics_server() {
         return Ok(Some("the metrics server has no metrics yet"));
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use page::{Command, Omission, Place, Step};
+use simulation::commands::{describe_kubectl, has_verb};
 use simulation::session::ChangeKind;
 use simulation::session::workstation::ClusterChange;
 
@@ -236,7 +237,9 @@ impl History<'_> {
     fn of_object(&self, kind: &str, name: &str) -> Cause {
         let object = format!("{} `{name}`", kind.split('.').next().unwrap_or(kind));
         let own_namespace = namespace(&self.own.text);
-        if let Some(cause) = self.of_deletion(kind, name).or_else(|| self.of_deletion("namespaces", own_namespace?)) {
+        if let Some(cause) =
+            self.of_deletion(kind, name).or_else(|| self.of_deletion("namespaces", own_namespace.as_deref()?))
+        {
             return cause;
         }
 
@@ -301,8 +304,9 @@ impl History<'_> {
         let page = &self.run.page;
         let above = page.untyped.iter().filter(|it| it.reason == Omission::Inline && it.line < self.own.command.line);
         let creates = |command: &str| {
-            let names_it = command.split_whitespace().take(5).any(|word| word == name);
-            command.starts_with("kubectl create ") && names_it && page::placeholders(command).is_empty()
+            let asked = describe_kubectl(command);
+            let names_it = asked.iter().any(|it| it.verb == "create" && it.operands.iter().any(|word| word == name));
+            command.starts_with("kubectl ") && names_it && page::placeholders(command).is_empty()
         };
         let (line, command) = above.filter_map(|it| Some((it.line, it.command.as_ref()?))).rfind(|it| creates(it.1))?;
         let text = format!("{object}: the command that creates it is part of a sentence, in {}", self.place(line));
@@ -344,12 +348,12 @@ impl History<'_> {
         self.follows(|turn| {
             let is_whole = !turn.text.contains("<<") && !turn.has_invalid_object();
             let is_near = turn.namespace().is_none() && self.section_apart(turn, self.own).is_none();
-            is_whole && turn.may_have_made("") && (mentions(&turn.text, own) || is_near)
+            is_whole && turn.may_have_made("") && (mentions(&turn.text, &own) || is_near)
         })
     }
 
     fn of_selector(&self) -> Option<Cause> {
-        let deleted = namespace(&self.own.text).and_then(|name| self.of_deletion("namespaces", name));
+        let deleted = namespace(&self.own.text).and_then(|name| self.of_deletion("namespaces", &name));
         deleted.or_else(|| self.of_unread_manifest()).or_else(|| {
             let labels = selector(&self.own.text).filter(|_| !self.own.text.contains("--field-selector"))?;
             let value = labels.rsplit('=').next()?;
@@ -453,9 +457,10 @@ impl History<'_> {
             return Some(cause);
         }
 
+        let operand = describe_kubectl(source).pop().and_then(|command| command.operands.into_iter().next());
         let is_declared =
-            source.starts_with("kubectl ") && words(source).nth(2).is_some_and(|it| DECLARED.contains(&it));
-        let is_edited = self.past().any(|turn| turn.text.starts_with("kubectl edit"));
+            operand.is_some_and(|operand| words(&operand).next().is_some_and(|it| DECLARED.contains(&it)));
+        let is_edited = self.past().any(|turn| has_verb(&turn.text, "edit"));
         let text = format!("`grep {search}` finds nothing");
         Some(if is_declared && !is_edited { self.unless_gap(text) } else { Cause::new(Owner::Unknown, text) })
     }
@@ -502,7 +507,7 @@ impl History<'_> {
         if let Some(doubt) = self.untyped(|command| may_create(command) && !mentions(command, "get")) {
             return Some(doubt);
         }
-        if let Some(editor) = self.past().find(|turn| turn.opens_editor() && !turn.text.contains("kubectl edit")) {
+        if let Some(editor) = self.past().find(|turn| turn.opens_editor() && !has_verb(&turn.text, "edit")) {
             return Some(format!("a reader edits a file in {}", self.place(editor.command.line)));
         }
 
@@ -585,7 +590,7 @@ impl Turn<'_> {
     }
 
     fn may_have_made(&self, kind: &str) -> bool {
-        may_create(&self.text) && (kind == "pods" || !self.text.starts_with("kubectl run "))
+        may_create(&self.text) && (kind == "pods" || !has_verb(&self.text, "run"))
     }
 
     fn creates(&self, kind: &str, name: &str) -> bool {
@@ -596,8 +601,9 @@ impl Turn<'_> {
         self.has_change(ChangeKind::Deleted, kind, name)
     }
 
-    fn namespace(&self) -> Option<&str> {
-        namespace(&self.text).or_else(|| self.text.split_once("namespace: ")?.1.split_whitespace().next())
+    fn namespace(&self) -> Option<String> {
+        let in_manifest = || self.text.split_once("namespace: ")?.1.split_whitespace().next().map(str::to_owned);
+        namespace(&self.text).or_else(in_manifest)
     }
 }
 

@@ -17,6 +17,7 @@ mod sightings;
 use std::collections::BTreeMap;
 
 use page::{Omission, Step};
+use simulation::commands::describe_all;
 use simulation::session::ObjectChange;
 
 use self::history::History;
@@ -211,19 +212,21 @@ fn mentions(text: &str, name: &str) -> bool {
 }
 
 /// The value of a flag of kubectl.
-fn flag<'a>(command: &'a str, short: &str, long: &str) -> Option<&'a str> {
-    let mut words = command.split_whitespace().take_while(|word| !["--", "|"].contains(word));
-    let found = words.find(|word| [short, long].contains(&word.split('=').next().unwrap_or(word)))?;
-    let value = found.split_once('=').map(|(_, value)| value).or_else(|| words.next())?;
-    Some(value.trim_matches(['"', '\'', ')', ';']))
+fn flag(line: &str, name: &str) -> Option<String> {
+    let mut commands = describe_all(line);
+    // Other clients, such as helm, have kubectl's global flags.
+    if !commands.iter().any(|command| command.is_kubectl()) {
+        commands = vec![kubectl::describe_command(&commands.first()?.operands)];
+    }
+    commands.iter().find_map(|command| command.flag(name).map(str::to_owned))
 }
 
-fn namespace(command: &str) -> Option<&str> {
-    flag(command, "-n", "--namespace")
+fn namespace(command: &str) -> Option<String> {
+    flag(command, "namespace")
 }
 
-fn selector(command: &str) -> Option<&str> {
-    flag(command, "-l", "--selector")
+fn selector(command: &str) -> Option<String> {
+    flag(command, "selector")
 }
 
 /// The pattern for a rule about one command. Of here-documents, only the first name tells one from another.

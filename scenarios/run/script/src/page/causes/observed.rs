@@ -4,6 +4,7 @@ use diagnosis::{Link, Problem};
 use references::ObjectId;
 use serde_json::Value;
 use simulation::assumptions::Assumption;
+use simulation::commands::has_verb;
 use simulation::session::Session;
 use simulation::session::waits::Waits;
 use simulation::session::workstation::TerminalId;
@@ -79,7 +80,7 @@ pub(crate) fn observe(
     if command.contains(EXTERNAL_ADDRESS) {
         return failure.of_external_address().map(Sign::Cause);
     }
-    if command.contains("kubectl port-forward ") {
+    if has_verb(command, "port-forward") {
         return failure.of_service(&failure.named_service()?);
     }
     if !command.starts_with("kubectl ") || errors.contains("(NotFound)") {
@@ -87,7 +88,7 @@ pub(crate) fn observe(
     }
 
     let failure = Observation { command: &failure.with_values(), ..failure };
-    let mut pods = failure.objects(Kind::Pod, namespace(command));
+    let mut pods = failure.objects(Kind::Pod, namespace(command).as_deref());
     pods.retain(|pod| pod["metadata"]["deletionTimestamp"].is_null() && failure.is_about(pod));
 
     let waits = Waits::of(session);
@@ -220,7 +221,7 @@ impl Observation<'_> {
     }
 
     fn named_service(&self) -> Option<Value> {
-        let mut services = self.objects(Kind::Service, namespace(self.command)).into_iter();
+        let mut services = self.objects(Kind::Service, namespace(self.command).as_deref()).into_iter();
         services.find(|service| mentions(self.command, name(service)))
     }
 
@@ -239,11 +240,11 @@ impl Observation<'_> {
         let labels: Vec<&str> = host.split('.').collect();
         let namespace = match labels[..] {
             [_] => namespace(self.command),
-            [_, namespace, "svc", ..] => Some(namespace),
+            [_, namespace, "svc", ..] => Some(namespace.to_owned()),
             _ => return None,
         };
 
-        let services = self.objects(Kind::Service, namespace);
+        let services = self.objects(Kind::Service, namespace.as_deref());
         let Some(service) = services.iter().find(|service| name(service) == labels[0]) else {
             return Some(Sign::NoObject { kind: "services".to_owned(), name: labels[0].to_owned() });
         };

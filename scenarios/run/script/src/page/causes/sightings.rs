@@ -61,7 +61,7 @@ pub(crate) fn find_sightings(
     }
     let target = run.forward_for(typed).unwrap_or(typed);
     let observation = Observation { session, at, command: target, errors: &outcome.output, assumptions: &[] };
-    let mut pods = observation.objects(Kind::Pod, namespace(target));
+    let mut pods = observation.objects(Kind::Pod, namespace(target).as_deref());
     pods.retain(|pod| pod["metadata"]["deletionTimestamp"].is_null() && find_own_container(pod).is_some());
     if pods.is_empty() {
         return Vec::new();
@@ -146,7 +146,7 @@ fn read_reply(request: &str, shown: &str) -> Option<Seen> {
 
 /// The pod that a request reaches: behind the Service that it names, the one that it names, or the only candidate.
 fn find_server<'a>(request: &Observation<'_>, pods: &'a [Value]) -> Option<&'a Value> {
-    let services = request.objects(Kind::Service, namespace(request.command));
+    let services = request.objects(Kind::Service, namespace(request.command).as_deref());
     let is_named = |service: &&Value| words(request.command).any(|it| it.split('.').next() == Some(name(service)));
     let selector = services.iter().find(is_named).and_then(|service| service["spec"]["selector"].as_object());
 
