@@ -53,6 +53,7 @@ mod first_screen;
 mod folder;
 mod gate_properties;
 mod generated_tests;
+mod global_flags;
 mod help;
 mod identities;
 mod image_names;
