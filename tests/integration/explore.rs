@@ -1,6 +1,6 @@
 //! `wavetank explore`: a planted race is found and reduced to a script that shows it on its own.
 
-use explore::{Search, Smallest, prepare, search, shrink};
+use explore::{Search, Smallest, prepare, report, search, shrink};
 use script::{Options, Run, Script, Unwatched};
 
 /// The controller creates a second invoice if it dies between its two requests: about 10 ms.
@@ -42,6 +42,11 @@ fn explored(text: &str, runs: u64, threads: usize) -> (Search, Vec<Smallest>) {
     })
 }
 
+fn searched(text: &str, runs: u64) -> Search {
+    let pool = rayon::ThreadPoolBuilder::new().stack_size(1 << 26).build().expect("threads");
+    pool.install(|| search(&prepare(&script(text), &Options::default()).expect("no error"), runs, 0, |_| true))
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_planted_race_is_found_and_shrunk_to_a_short_script() {
@@ -53,9 +58,9 @@ fn a_planted_race_is_found_and_shrunk_to_a_short_script() {
     assert_eq!(broken.expected, "no order is billed twice");
     assert_eq!(broken.place.line, 9);
     assert!(broken.first > 0 && broken.attempts < found.attempts / 2, "{broken:?}");
-    assert_eq!(run(&broken.text).exit_code(), 1, "the first failing attempt fails on its own");
+    assert_eq!(run(&broken.texts.script).exit_code(), 1, "the first failing attempt fails on its own");
 
-    let text = &smallest[0].text;
+    let text = &smallest[0].texts.script;
     assert!(text.lines().count() < 15, "{text}");
     assert!(text.starts_with("// Breaks \"no order is billed twice\" at "), "{text}");
     assert!(text.contains("crash(\"controller/billing\")") && !text.contains("deployment"), "{text}");
@@ -78,7 +83,7 @@ run_for("1s");
 "#;
     let (found, smallest) = explored(text, 32, 2);
     assert!(found.broken[0].attempts < 32);
-    let text = &smallest[0].text;
+    let text = &smallest[0].texts.script;
     assert!(text.contains("create deployment web") && text.contains("crash(") && text.contains("restart("), "{text}");
 }
 
@@ -88,6 +93,62 @@ fn what_fails_as_it_is_written_counts_beside_rules() {
     let (found, _) = explored(text, 4, 1);
     let broken: Vec<_> = found.broken.iter().map(|one| (one.expected.as_str(), one.attempts)).collect();
     assert_eq!(broken, [("b", 4)]);
+}
+
+/// Starts a pod whose name depends on the seed, and keeps that name in `name`.
+const NAMED: &str = r#"cluster(#{ nodes: 1, seed: 8 }); always(|| nodes().len() == 1, "one node");
+kubectl("create deployment web --image=nginx:1.25"); run_for("1s"); let name = pods()[0].name;
+"#;
+
+/// The name in the script as it is written.
+fn find_name() -> String {
+    let run = run(&format!("{NAMED}print(name);"));
+    run.transcript.entries().map(|entry| entry.text).find(|text| text.starts_with("web-")).expect("the name")
+}
+
+#[test]
+fn a_rule_does_not_hide_an_expectation_that_no_fault_has_reached() {
+    let text = format!("{NAMED}expect(name == {:?}, \"the usual name\");", find_name());
+    let calm = searched(&text, 4);
+    assert_eq!((calm.broken[0].attempts, calm.attempts_with_moves, calm.count_set_aside()), (3, 0, 0));
+    let harmed = searched(&format!("{text} at(\"20s\", || crash(\"kube-scheduler\")); run_for(\"40s\");"), 4);
+    assert!(harmed.attempts_with_moves > 0, "{harmed:?}");
+    assert_eq!((harmed.broken[0].attempts, harmed.count_set_aside()), (3, 0));
+}
+
+#[test]
+fn an_error_or_a_mistake_fails_an_attempt_in_which_nothing_was_moved() {
+    let name = find_name();
+    let stopped = searched(&format!("{NAMED}if name != {name:?} {{ throw \"another name\"; }}"), 3);
+    assert_eq!((stopped.stopped[0].attempts, stopped.stopped[0].first, stopped.has_passed()), (2, 1, false));
+    let unchecked = searched(&format!("{NAMED}kubectl(\"get pod {name}\");"), 3);
+    assert_eq!((unchecked.failed_commands[0].attempts, unchecked.has_passed()), (2, false));
+
+    let idle = searched(&format!("{NAMED}if name == \"\" {{\nexpect(false, \"never runs\");\n}}"), 2);
+    assert_eq!((idle.list_steps_without_effect()[0].place.line, idle.has_passed()), (4, false));
+    let sometimes = searched(&format!("{NAMED}if name != {name:?} {{\nexpect(name != \"\", \"a name\");\n}}"), 4);
+    assert!(sometimes.has_passed(), "{sometimes:?}");
+}
+
+#[test]
+fn an_expectation_that_only_needs_time_or_describes_the_fault_is_set_aside() {
+    let start = "cluster(#{ nodes: 1 });\nkubectl(\"create deployment web --image=nginx:1.25\");\nrun_for(\"5s\");\n";
+    let endings = [
+        // An earlier crash leaves too little time.
+        r#"let f = crash("kube-scheduler"); run_for("1s"); f.end(); run_for("1s");
+           expect(pods().filter(|p| p.ready).len() == 1, "the pod is ready");"#,
+        // A later crash comes after the next pod.
+        r#"at("+1ms", || crash("kube-scheduler")); run_for("2ms"); kubectl("run late --image=nginx:1.25"); run_for("9s");
+           expect(get("pod/late").node == "", "the pod has no node");"#,
+    ];
+    for ending in endings {
+        let found = searched(&format!("{start}{ending}"), 16);
+        assert!(found.has_passed() && !found.set_aside.is_empty(), "{found:?}");
+        let text = report::text(&found, &[], &Default::default(), "");
+        assert!(text.starts_with("16 attempts: passed, but some failures were set aside\n"), "{text}");
+        let last = format!("attempts, {} failures set aside\n", found.count_set_aside());
+        assert!(text.ends_with(&last) && text.contains("\n1 fault moved in "), "{text}");
+    }
 }
 
 #[test]

@@ -2,22 +2,21 @@
 
 mod controller;
 mod diagram;
+mod scripts;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
-use artifacts::{Output, Place, Source};
+use artifacts::Place;
 use clap::Args;
 use diagnostics::{Diagnostic, PathText};
-use explore::report::{self, FailureReport};
+use explore::report::{self, AttemptFiles, FailureReport};
 use explore::{self, Search, search, shrink};
 use indicatif::ProgressBar;
-use inputs::files::{InputRecord, PROJECT_FILE, UserFiles};
 use script::limits::Limits;
 use script::{DEFAULT_HORIZON, Options, PAGE_HORIZON, Script};
 use simulation::duration;
 use simulation::session::Nanos;
-use sweep::copy::{Copies, Secrets};
 
 use self::controller::FaultArgs;
 use super::allow_read::AllowRead;
@@ -25,19 +24,20 @@ use super::controllers::ControllerArgs;
 use super::error::{CommandError, CommandResult};
 use super::run::read_profile;
 use super::run::{clock, horizon, seed};
-use super::terminal::{self, progress};
+use super::terminal::progress;
 use super::threads::{jobs, pool};
-use super::{CRASHED, FAILED, FINE, assignment, print, print_json, signals, write_stderr};
+use super::{CRASHED, FAILED, FINE, assignment, print, print_json, signals};
 use simulation::number::counted;
 
 /// The arguments of `wavetank explore`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 wavetank runs the script many times, with other seeds, other orders of simultaneous events, the script's faults at \
-other times, and delayed watches. It looks for a run that breaks one of the script's rules (always, never, \
-eventually, within). If the script has no such rules, wavetank checks expect and expect_within instead, and does not \
-move the faults. For each failure, wavetank then shrinks the script: it removes the statements, loops, faults, nodes \
-and time that the failure does not need.
+other times, and delayed watches. An attempt in which no fault was moved must pass as a test would. In the others, \
+the script's rules (always, never, eventually, within) must hold. So must an expect after the last fault, unless it \
+only needs more time or describes the effect of a fault. Other failures are set aside, and the last line counts them. \
+For each broken expectation, wavetank then shrinks the script: it removes the statements, loops, faults, nodes and \
+time that the failure does not need.
 
 Each attempt is itself a script. The first failing script is written to found.rhai and the smallest to smallest.rhai, \
 and `wavetank run` repeats them. The same command gives the same result on any number of cores, unless --wall-time \
@@ -55,8 +55,9 @@ Examples:
   wavetank explore my-lab.rhai --wall-time 10m --json
 
 Exit codes:
-  0  every expectation held in every attempt
-  1  an expectation failed, or a fault changed the controller's result
+  0  every expectation held in every attempt, apart from the failures that were set aside
+  1  an expectation failed, an attempt without a moved fault did not pass as a test, or a fault
+     changed the controller's result
   2  the command or the script has an error, a file could not be written, or the controller
      exited or never became quiet
   3  the simulator crashed in an attempt, which is written to crashed.rhai")]
@@ -109,9 +110,6 @@ pub(super) struct ExploreArgs {
 const RUNS: u64 = 200;
 /// Maximum number of expectations for which the smallest script is looked for.
 const MAX_FINDINGS: usize = 5;
-/// The files written.
-const EXPLORE: Source = Source { manifest: "wavetank-explore.json", files: &["found.rhai", "smallest.rhai", CRASH] };
-const CRASH: &str = "crashed.rhai";
 
 fn time(text: &str) -> Result<Duration, Diagnostic> {
     match duration::parse(text)? {
@@ -198,13 +196,14 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
         findings.push(FailureReport { broken: broken.clone(), smallest, found_file: None, smallest_file: None });
     }
     bar.finish_and_clear();
-    let files = write(&mut findings, found.crashed.as_deref(), script, place)?;
+    let mut attempts = AttemptFiles::new();
+    let files = scripts::write(&found, &mut findings, &mut attempts, script, place)?;
     if args.json {
-        print_json(&report::json(&script.name, &found, &findings));
+        print_json(&report::json(&script.name, &found, &findings, &attempts));
     } else {
-        print(&report::text(&found, &findings, &flags(args)));
+        print(&report::text(&found, &findings, &attempts, &flags(args)));
     }
-    let code = match (&found.crashed, findings.is_empty()) {
+    let code = match (&found.crashed, found.has_passed()) {
         (Some(_), _) => CRASHED,
         (None, true) => FINE,
         (None, false) => FAILED,
@@ -225,57 +224,4 @@ fn flags(args: &ExploreArgs) -> String {
     let until = args.until.map(|until| format!(" --until {}", duration::text(until)));
     let limits = args.limit.iter().map(|limit| format!(" --limit {limit}"));
     until.into_iter().chain(limits).collect()
-}
-
-/// Whether the copies of a script without a project would get the settings of a foreign one in `folder`, or could not
-/// reach their files above the script.
-fn needs_own_project(script: &Script, copies: &Copies, folder: &Path) -> bool {
-    let files = UserFiles::real();
-    files.project_root(&script.folder).is_none()
-        && (files.project_root(folder).is_some() || copies.folder != script.folder)
-}
-
-/// Writes the scripts, and the files that they read; returns the exit code.
-fn write(findings: &mut [FailureReport], crashed: Option<&str>, script: &Script, place: &Place) -> CommandResult {
-    if findings.is_empty() && crashed.is_none() {
-        return Ok(FINE);
-    }
-    let copies = Copies::of_inputs(script, &InputRecord::command_inputs());
-    let mut output = Output::open(place, EXPLORE)?;
-    let mut names = Vec::new();
-    for (number, finding) in findings.iter().enumerate() {
-        let ending = if number == 0 { String::new() } else { format!("-{}", number + 1) };
-        let smallest = finding.smallest.as_ref().map(|smallest| &smallest.text);
-        for (name, text) in [("found", Some(&finding.broken.text)), ("smallest", smallest)] {
-            let Some(text) = text else { continue };
-            output.add(&copies.beside(script, &format!("{name}{ending}.rhai")), |out| out.write_all(text.as_bytes()));
-            names.push((number, name));
-        }
-    }
-    if let Some(text) = crashed {
-        output.add(&copies.beside(script, CRASH), |out| out.write_all(text.as_bytes()));
-    }
-    let own: Vec<String> = EXPLORE.files.iter().map(|name| copies.beside(script, name)).collect();
-    for (name, file) in copies.files.iter().filter(|(name, _)| !own.contains(name)) {
-        output.add(name, |out| out.write_all(&file.content));
-        if file.executable {
-            output.make_executable(name);
-        }
-    }
-    if needs_own_project(script, &copies, &place.choose(&EXPLORE)) {
-        output.add(PROJECT_FILE, |out| {
-            out.write_all(b"# The scripts below may read this folder, and have no other settings.\n")
-        });
-    }
-    copies.problems.iter().for_each(|problem| output.lacks(&problem.name, &problem.why));
-    for name in copies.with(Secrets::Removed) {
-        write_stderr(&format!("note: the copy of {name} has no values of Secrets"));
-    }
-    let written = output.finish();
-    let complete = written.problems.is_empty();
-    for ((number, name), file) in names.into_iter().zip(&written.files).filter(|_| complete) {
-        let finding = &mut findings[number];
-        *(if name == "found" { &mut finding.found_file } else { &mut finding.smallest_file }) = Some(file.clone());
-    }
-    Ok(terminal::report(&written))
 }

@@ -579,11 +579,43 @@ fn explore_writes_scripts_that_break_on_their_own() {
 }
 
 #[test]
+fn explore_moves_a_fault_in_a_module_of_a_script_without_rules() {
+    let folder = Folder::new("explore-module");
+    let module = r#"fn order_and_crash() {
+    apply("{ kind: ConfigMap, apiVersion: v1, metadata: { name: book, labels: { state: new } } }");
+    run_for("1s");
+    crash("controller/billing");
+    run_for("1s");
+    restart("controller/billing");
+}
+"#;
+    let script = r#"import "lib/steps" as steps;
+cluster(#{ nodes: 1 });
+controller("billing", #{ watch: "configmaps", reconcile: |key, cache, api| {
+    let order = cache.get("configmaps", key);
+    if order == () || order.labels.state != "new" { return; }
+    api.create(#{ kind: "Secret", metadata: #{ generateName: "invoice-" } });
+    api.patch("configmaps", key, #{ metadata: #{ labels: #{ state: "billed" } } });
+} });
+steps::order_and_crash();
+run_for("2s");
+expect(list("secrets").len() < 2, "no order is billed twice");
+"#;
+    folder.write("lib/steps.rhai", module);
+    folder.write("shop.rhai", script);
+    let report = folder.run("explore shop.rhai --runs 32 --no-shrink --json").ends(1).json();
+    assert_eq!((&report["passed"], &report["faults"]["moved"]), (&false.into(), &1.into()));
+    assert_eq!(report["broken"][0]["expected"], "no order is billed twice");
+    assert_ne!(folder.read("out/shop-explored/found/lib/steps.rhai"), module);
+    folder.run("run out/shop-explored/found/found.rhai --format transcript").ends(1).says("✗ no order is billed twice");
+}
+
+#[test]
 fn explore_says_what_it_cannot_explore() {
     let folder = Folder::with_lab("explore-mistakes");
     folder.write("page.md", "```sh\nkubectl get pods\n```\n");
     folder.write("calm.rhai", "cluster(#{ nodes: 1 });");
-    folder.run("explore lab.rhai --runs 4").ends(0).says("4 attempts: every expectation held");
+    folder.run("explore lab.rhai --runs 4").ends(0).says("every expectation held\n0 faults moved, 0 failures set");
     folder.run("explore page.md").ends(2).prints_error("cannot explore the lesson page.md");
     folder.run("explore calm.rhai").ends(2).prints_error("has no expectation that could break");
     folder.run("explore lab.rhai --set other=1").ends(2).prints_error("the script has no such setting");

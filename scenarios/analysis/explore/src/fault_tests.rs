@@ -6,11 +6,12 @@ use std::sync::Arc;
 use inputs::files::UserFiles;
 use script::experiment::{Experiment, StepRecord};
 use script::functions::{self, Function, Repair};
+use script::variation::Variation;
 use script::{Options, Run, Script};
 use simulation::transcript::Kind;
 
-use crate::faults::is_call;
-use crate::tokens::{partner, statements, tokens};
+use crate::texts::Texts;
+use crate::tokens::{is_call, partner, statements, tokens};
 use crate::variants::Source;
 
 /// What the examples of the reference start from.
@@ -46,7 +47,8 @@ impl Sample {
     fn run(&self, experiment: Experiment) -> (Run, StepRecord) {
         let script = Script { name: "x.rhai".into(), folder: ".".into(), text: self.text.clone() };
         let experiment = Experiment { max_events: u64::MAX, ..experiment };
-        let (run, record, _) = script::run_experiment(&UserFiles::real(), &script, &Options::default(), experiment);
+        let options = Options { variation: Some(Variation::default()), ..Options::default() };
+        let (run, record, _) = script::run_experiment(&UserFiles::real(), &script, &options, experiment);
         assert!(run.reports.is_empty(), "{}\n{:?}", self.text, run.reports);
         (run, record)
     }
@@ -59,15 +61,6 @@ fn has_fault_between(run: &Run, first: &str, last: &str) -> bool {
 }
 
 #[test]
-fn settings_stay_before_the_commands_that_rely_on_them() {
-    let steps = r#"run_for("3s"); private_registry("a", "b", "c"); reconfigure("kubelet", #{}); kubectl("run x");"#;
-    let source = Source::new(&format!("cluster(); always(|| true, \"a rule\"); {steps}"));
-    for number in 0..100 {
-        assert!(source.variant(number, 0).text.ends_with(steps), "variant {number}");
-    }
-}
-
-#[test]
 fn every_fault_is_moved_started_ended_and_left_out() {
     for function in functions::all() {
         let Some(repair) = function.repair() else { continue };
@@ -75,15 +68,15 @@ fn every_fault_is_moved_started_ended_and_left_out() {
         let sample = Sample::of(function);
         let text = &sample.text;
 
-        let source = Source::new(&format!("{text}always(|| true, \"a rule\");"));
-        let is_moved = (1..40).any(|number| !source.variant(number, 0).text.contains(&sample.statement));
-        assert!(is_moved, "`explore` does not move the fault of\n{text}");
-
         // Only the program can start a real controller, so its tests run these faults.
         if text.contains("real_controller(") {
             continue;
         }
         let (run, record) = sample.run(Experiment::default());
+        let calls = &run.outline.calls;
+        let source = Source::new("x.rhai", &Texts { script: text.clone(), ..Texts::default() }, calls, Vec::new());
+        let is_moved = (1..40).any(|number| !source.variant(number, 0).texts.script.contains(&sample.statement));
+        assert!(is_moved, "`explore` does not move the fault of\n{text}");
         assert!(has_fault_between(&run, "start", "end"), "no fault starts in\n{text}");
         assert!(repair == Repair::Needless || has_fault_between(&run, "end", "done"), "no fault ends in\n{text}");
         assert_eq!(run.session.unwrap().world().faults().next(), None, "a fault remains after\n{text}");

@@ -1,40 +1,55 @@
-//! Finds the faults in a script, and what determines when they happen.
+//! The parts of a script's text that determine when its faults happen.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use script::functions::{self, Function, Repair};
+use script::variation::{CallRecord, Role};
 use simulation::duration;
 use simulation::session::Nanos;
 
-use super::reductions::replaced;
-use super::tokens::{Token, blocks, items, partner, statements};
+use super::marks::{Mark, find_marks};
+use super::texts::{File, list_callers};
+use super::tokens::{Token, blocks, is_call, items, partner, statements};
 
-/// Verbs of kubectl that disturb what runs.
-const VERBS: [&str; 7] = ["cordon", "delete", "drain", "rollout", "scale", "taint", "uncordon"];
-/// Functions with commands.
-const COMMANDS: [&str; 4] = ["kubectl", "kubectl_for", "shell", "start"];
 /// Most statements before which a fault is moved.
 const EARLIER: usize = 4;
 
 /// A duration in the text, as a string: its place in the text, and its length.
 pub(super) type Literal = (Range<usize>, Nanos);
 
-/// A statement with a fault or a repair.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Fault {
-    /// Its tokens.
+/// A way to move a fault, a repair or a command.
+#[derive(Clone, Debug)]
+pub(super) struct Movable {
+    /// The number of its file.
+    pub file: usize,
+    /// The tokens of its statement or call.
     pub tokens: Range<usize>,
-    /// The times in `at` or `during`.
-    pub times: Vec<Literal>,
-    /// The duration of the `run_for` before it.
-    pub pause: Option<Literal>,
-    /// The statements before which it can be scheduled, nearest first: their first tokens. Empty for repairs, commands
-    /// and what has times.
-    pub earlier: Vec<usize>,
+    pub timing: Timing,
+    pub mark: Mark,
 }
 
-impl Fault {
+#[derive(Clone, Debug)]
+pub(super) enum Timing {
+    /// The times in `at` or `during`.
+    Times(Vec<Literal>),
+    /// A call that is part of a closure without braces, or of a `switch`. It can only be delayed.
+    Expression,
+    Statement(Surroundings),
+}
+
+/// What comes before a statement.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Surroundings {
+    /// The duration of the `run_for` before it.
+    pub pause: Option<Literal>,
+    /// The first tokens of the statements before which it can be scheduled, nearest first. Empty for repairs and
+    /// commands.
+    pub earlier: Vec<usize>,
+    /// The first place at which it can be scheduled for a fixed time, and when the script gets there. [bytes, ns]
+    pub earliest: Option<(usize, Nanos)>,
+}
+
+impl Movable {
     /// The statement `call` as an action at a time. A variable for its handle is declared outside of the closure.
     pub fn scheduled(&self, tokens: &[Token], call: &str, time: &str) -> String {
         match call.split_once('=').filter(|_| declares(tokens, &self.tokens)) {
@@ -47,73 +62,190 @@ impl Fault {
     }
 }
 
-/// Whether the call of a function begins here: its name, followed by an opening bracket.
-pub(super) fn is_call(tokens: &[Token], at: usize) -> bool {
-    tokens[at].is_word()
-        && tokens.get(at + 1).is_some_and(|next| next.is("("))
-        && !at.checked_sub(1).is_some_and(|before| tokens[before].is("fn"))
+/// All that can be moved, in the order of the text, and the number of the script's faults.
+pub(super) fn find_movables(files: &[File], calls: &CallRecord) -> (Vec<Movable>, usize) {
+    let (marks, fault_count) = find_marks(files, calls);
+    let make_cluster = list_callers(files, "cluster");
+    let make_controller = list_callers(files, "controller");
+    let mut found = Vec::new();
+    for (number, file) in files.iter().enumerate() {
+        let own = marks.range((number, 0)..(number + 1, 0)).map(|((_, at), mark)| (*at, mark));
+        let finder = Finder {
+            number,
+            file,
+            calls,
+            marks: own.collect(),
+            make_cluster: &make_cluster,
+            make_controller: &make_controller,
+        };
+        for block in blocks(&file.tokens).into_iter().filter(|block| !is_switch(&file.tokens, block)) {
+            let mut steps = statements(&file.tokens, block);
+            steps.retain(|statement| !defines_function(&file.tokens, statement));
+            for (index, statement) in steps.iter().enumerate() {
+                found.extend(finder.find_in(statement, &steps[..index]));
+            }
+        }
+    }
+    found.sort_by_key(|movable| (movable.file, movable.tokens.start));
+    (found, fault_count)
 }
 
-/// Whether a function is a fault, or is moved like a fault.
-fn is_fault(name: &Token) -> bool {
-    functions::find(&name.text).is_some_and(Function::disturbs)
+/// Searches one file.
+struct Finder<'a> {
+    number: usize,
+    file: &'a File,
+    calls: &'a CallRecord,
+    /// By their tokens.
+    marks: BTreeMap<usize, &'a Mark>,
+    /// The names of the functions that make the cluster, and of those that add a controller.
+    make_cluster: &'a [&'a str],
+    make_controller: &'a [&'a str],
 }
 
-fn is_repair(tokens: &[Token], name: usize) -> bool {
-    let mut repairs = functions::all().filter_map(|function| function.repair()?.function_name());
-    repairs.any(|repair| tokens[name].is(repair)) || ends_fault(tokens, name)
+impl Finder<'_> {
+    /// `before` has the earlier statements of the same block.
+    fn find_in(&self, statement: &Range<usize>, before: &[Range<usize>]) -> Vec<Movable> {
+        let tokens = &self.file.tokens;
+        let Some(all) = join(self.marks.range(statement.clone()).map(|(_, mark)| *mark)) else { return Vec::new() };
+        let movable = |tokens: Range<usize>, timing, mark| Movable { file: self.number, tokens, timing, mark };
+
+        let schedules =
+            only_call(tokens, statement).filter(|name| tokens[*name].is("at") || tokens[*name].is("during"));
+        let times = schedules.map_or_else(Vec::new, |name| literals(tokens, name));
+        if let Some(name) = schedules.filter(|_| !times.is_empty()) {
+            if tokens[name].is("at") || items(tokens, name + 1).len() > 2 {
+                return vec![movable(statement.clone(), Timing::Times(times), all)];
+            }
+            // `during` with a length starts at once, so its time moves only the end.
+            let end = Mark { faults: BTreeSet::new(), ..all.clone() };
+            let start = Surroundings { pause: find_pause(tokens, before), ..Surroundings::default() };
+            return vec![
+                movable(statement.clone(), Timing::Statement(start), all),
+                movable(statement.clone(), Timing::Times(times), end),
+            ];
+        }
+
+        let mut found = Vec::new();
+        let mut direct = Vec::new();
+        // What stands in a block inside is found there.
+        for (at, mark) in self.marks.range(statement.clone()).filter(|(at, _)| !is_in_block(tokens, statement, **at)) {
+            if tokens[statement.start..*at].iter().any(|token| token.is("||") || token.is("=>")) {
+                let call = call_start(tokens, *at)..partner(tokens, at + 1) + 1;
+                found.push(movable(call, Timing::Expression, (*mark).clone()));
+            } else {
+                direct.push(*mark);
+            }
+        }
+        if let Some(mark) = join(direct.into_iter()) {
+            let surroundings = self.read_surroundings(statement, before, &mark);
+            found.push(movable(statement.clone(), Timing::Statement(surroundings), mark));
+        }
+        found
+    }
+
+    fn read_surroundings(&self, statement: &Range<usize>, before: &[Range<usize>], mark: &Mark) -> Surroundings {
+        let tokens = &self.file.tokens;
+        let pause = find_pause(tokens, before);
+        let call = only_call(tokens, statement).filter(|name| self.marks.contains_key(name));
+        // Without a semicolon, the handle may be the value of the block.
+        let is_statement = tokens[statement.end - 1].is(";");
+        if mark.role != Role::Fault || !is_statement || call.is_none_or(|name| tokens[name].is("during")) {
+            return Surroundings { pause, ..Surroundings::default() };
+        }
+
+        let is_needed =
+            |other: &Range<usize>| self.calls_any(other, self.make_cluster) || uses(tokens, statement, other);
+        let first = before.iter().rposition(is_needed).map_or(0, |index| index + 1);
+        let earlier = Vec::from_iter(before[first..].iter().rev().take(EARLIER).map(|other| other.start));
+        // A loop could not schedule each turn for the same time.
+        let can_schedule = mark.count == 1 && !earlier.is_empty();
+        let earliest = can_schedule.then(|| self.find_earliest(statement, before, first, mark));
+        Surroundings { pause, earlier, earliest }
+    }
+
+    /// `first` is the first of the statements `before` that the fault does not need.
+    fn find_earliest(
+        &self,
+        statement: &Range<usize>,
+        before: &[Range<usize>],
+        mut first: usize,
+        mark: &Mark,
+    ) -> (usize, Nanos) {
+        if mark.target.as_ref().is_some_and(|target| target.starts_with("controller/"))
+            && let Some(index) = before.iter().rposition(|other| self.calls_any(other, self.make_controller))
+        {
+            first = first.max(index + 1);
+        }
+        let start = before.get(first).unwrap_or(statement).start;
+        let place = start.checked_sub(1).map_or(0, |last| self.file.tokens[last].end());
+
+        // The time is that of the next call that the run has noted. That is too late if a helper comes first, so the
+        // start of the cluster or of a controller is preferred, which takes no time.
+        let previous = first.checked_sub(1).map(|index| &before[index]);
+        let follows_start = previous.is_some_and(|previous| self.calls_any(previous, &["cluster", "controller"]));
+        let from = previous.filter(|_| follows_start).map_or(start, |previous| previous.start);
+        let time = self.file.calls_in(from..statement.end).find_map(|name| self.file.first_called(name, self.calls));
+        (place, time.unwrap_or(0))
+    }
+
+    fn calls_any(&self, statement: &Range<usize>, functions: &[&str]) -> bool {
+        self.file.calls_in(statement.clone()).any(|name| functions.contains(&&*self.file.tokens[name].text))
+    }
 }
 
-/// Where a call begins, with the cluster before it: at the `c` of `c.crash(…)`.
+/// Several marks as one, which is a fault if any of them is.
+fn join<'a>(mut marks: impl Iterator<Item = &'a Mark>) -> Option<Mark> {
+    let mut all = marks.next()?.clone();
+    for mark in marks {
+        all.role = all.role.min(mark.role);
+        all.faults.extend(&mark.faults);
+    }
+    Some(all)
+}
+
+pub(super) fn defines_function(tokens: &[Token], statement: &Range<usize>) -> bool {
+    tokens[statement.start].is("fn") || tokens[statement.start].is("private")
+}
+
+/// Whether the inside of braces has the cases of a `switch`, which are no statements.
+fn is_switch(tokens: &[Token], block: &Range<usize>) -> bool {
+    tokens[block.clone()].iter().take_while(|token| !token.is("{")).any(|token| token.is("=>"))
+}
+
+/// Whether a token of a statement belongs to a statement inside of it.
+fn is_in_block(tokens: &[Token], statement: &Range<usize>, at: usize) -> bool {
+    let mut blocks =
+        (statement.start..at).filter(|open| tokens[*open].is("{")).map(|open| open + 1..partner(tokens, open));
+    blocks.any(|block| block.contains(&at) && !is_switch(tokens, &block))
+}
+
+/// Whether a statement needs the variable or the module that another one declares.
+fn uses(tokens: &[Token], statement: &Range<usize>, other: &Range<usize>) -> bool {
+    let [keyword, name, ..] = &tokens[other.clone()] else { return false };
+    let names_it =
+        |token: &Token| token.text == name.text || token.text.starts_with('`') && token.text.contains(&*name.text);
+    keyword.is("import") || (keyword.is("let") || keyword.is("const")) && tokens[statement.clone()].iter().any(names_it)
+}
+
+/// Where a call begins, with the cluster or module before it: at the `c` of `c.crash(…)`.
 fn call_start(tokens: &[Token], name: usize) -> usize {
-    if name >= 2 && tokens[name - 1].is(".") { name - 2 } else { name }
+    if name >= 2 && (tokens[name - 1].is(".") || tokens[name - 1].is("::")) { name - 2 } else { name }
 }
 
-/// The variable that gets the result of a call: `f` in `let f = crash(…)` and `f = c.crash(…)`.
-fn variable(tokens: &[Token], name: usize) -> Option<&str> {
-    let [.., variable, sign] = &tokens[..call_start(tokens, name)] else { return None };
-    (sign.is("=") && variable.is_word()).then_some(&variable.text)
-}
-
-/// The variable on which `end` is called: `f` in `f.end()` and `end(f)`.
-fn ended(tokens: &[Token], name: usize) -> Option<&str> {
-    let start = call_start(tokens, name);
-    let variable = tokens.get(if start < name { start } else { name + 2 })?;
-    (tokens[name].is("end") && variable.is_word()).then_some(&variable.text)
-}
-
-/// The last call before a place whose result a variable gets.
-fn source(tokens: &[Token], name: &str, before: usize) -> Option<usize> {
-    (0..before).rev().find(|at| is_call(tokens, *at) && variable(tokens, *at) == Some(name))
-}
-
-/// Whether a call is the `end` of a fault, and not that of a load, traffic or a process.
-fn ends_fault(tokens: &[Token], name: usize) -> bool {
-    let source = ended(tokens, name).and_then(|variable| source(tokens, variable, name));
-    let function = source.and_then(|at| functions::find(&tokens[at].text));
-    tokens[name].is("end") && !function.is_some_and(Function::starts_activity)
-}
-
-/// Whether a command that disturbs something begins here.
-fn is_disturbance(tokens: &[Token], at: usize) -> bool {
-    let word = tokens.get(at + 2).and_then(|token| token.text.trim_matches(['"', '`']).split_whitespace().next());
-    COMMANDS.iter().any(|command| tokens[at].is(command)) && word.is_some_and(|word| VERBS.contains(&word))
-}
-
-/// Whether a range contains a fault, a repair or a command that disturbs something.
-pub(super) fn disturbs(tokens: &[Token], range: Range<usize>) -> bool {
-    range
-        .into_iter()
-        .any(|at| is_call(tokens, at) && (is_fault(&tokens[at]) || is_repair(tokens, at) || is_disturbance(tokens, at)))
-}
-
-/// The literal durations among the arguments of a call.
+/// The literal durations among the arguments of a call. The place of `"+5s"` begins after the sign.
 fn literals(tokens: &[Token], name: usize) -> Vec<Literal> {
     let literal = |item: Range<usize>| {
         let token = tokens.get(item.start).filter(|_| item.len() == 1)?;
-        Some((token.at..token.end(), duration::parse(token.plain_text()?).ok()?))
+        let text = token.plain_text()?.trim_start().trim_start_matches('+');
+        Some((token.end() - 1 - text.len()..token.end() - 1, duration::parse(text).ok()?))
     };
     items(tokens, name + 1).into_iter().map_while(literal).collect()
+}
+
+/// The duration of the last statement, if that is a `run_for`.
+fn find_pause(tokens: &[Token], statements: &[Range<usize>]) -> Option<Literal> {
+    let name = only_call(tokens, statements.last()?).filter(|name| tokens[*name].is("run_for"))?;
+    literals(tokens, name).pop()
 }
 
 /// Whether a statement begins like `let f =`.
@@ -121,152 +253,11 @@ fn declares(tokens: &[Token], statement: &Range<usize>) -> bool {
     matches!(&tokens[statement.clone()], [word, _, sign, _, ..] if word.is("let") && sign.is("="))
 }
 
-/// The function that a statement calls and nothing else: `crash("x");`, `let f = c.crash("x");`.
+/// The function that a statement calls and nothing else: `crash("x");`, `let f = c.crash("x");`, `lib::outage();`.
 fn only_call(tokens: &[Token], statement: &Range<usize>) -> Option<usize> {
     let first = statement.start + if declares(tokens, statement) { 3 } else { 0 };
-    let name = if tokens.get(first + 1)?.is(".") { first + 2 } else { first };
+    let second = tokens.get(first + 1)?;
+    let name = if second.is(".") || second.is("::") { first + 2 } else { first };
     let end = if tokens[statement.end - 1].is(";") { statement.end - 1 } else { statement.end };
     (name < end && is_call(tokens, name) && partner(tokens, name + 1) + 1 == end).then_some(name)
-}
-
-/// All faults of a script, in the order of the text.
-pub(super) fn faults(tokens: &[Token]) -> Vec<Fault> {
-    let mut found: Vec<Fault> = Vec::new();
-    for block in blocks(tokens) {
-        let statements = statements(tokens, block);
-        for (number, statement) in statements.iter().enumerate() {
-            let call = only_call(tokens, statement);
-            let scheduled = call.filter(|name| tokens[*name].is("at") || tokens[*name].is("during"));
-            // What stands in a block inside is found there.
-            let outside = statement.clone().take_while(|at| !tokens[*at].is("{")).last().map_or(0, |last| last + 1);
-            let searched = if scheduled.is_some() { statement.clone() } else { statement.start..outside };
-            if !disturbs(tokens, searched) {
-                continue;
-            }
-            let before = number.checked_sub(1).map(|before| &statements[before]);
-            let pause = before.and_then(|before| only_call(tokens, before)).filter(|name| tokens[*name].is("run_for"));
-            let can_move = call.is_some_and(|name| is_fault(&tokens[name]) && !tokens[name].is("during"));
-            let makes_cluster =
-                |range: &Range<usize>| range.clone().any(|at| tokens[at].is("cluster") && is_call(tokens, at));
-            let earlier = statements[..number].iter().rev().take_while(|range| !makes_cluster(range)).take(EARLIER);
-            found.push(Fault {
-                tokens: statement.clone(),
-                times: scheduled.map(|name| literals(tokens, name)).unwrap_or_default(),
-                pause: pause.and_then(|name| literals(tokens, name).pop()),
-                earlier: if can_move { earlier.map(|range| range.start).collect() } else { Vec::new() },
-            });
-        }
-    }
-    found.sort_by_key(|fault| fault.tokens.start);
-    found
-}
-
-/// The tokens without the statements that break or repair something; commands stay.
-pub(super) fn without_faults(tokens: &[Token]) -> Vec<Token> {
-    let harms = |range: &Range<usize>| {
-        range.clone().any(|at| is_call(tokens, at) && (is_fault(&tokens[at]) || is_repair(tokens, at)))
-    };
-    let found = faults(tokens).into_iter().map(|fault| fault.tokens).filter(harms);
-    replaced(tokens, &found.map(|range| (range, Vec::new())).collect::<Vec<_>>())
-}
-
-/// The faults that no later call repairs, as texts.
-pub(super) fn unrepaired(tokens: &[Token]) -> BTreeSet<String> {
-    let text = |range: Range<usize>| tokens[range].iter().map(|token| &*token.text).collect::<Vec<_>>().join(" ");
-    let first = |name: usize| items(tokens, name + 1).first().cloned().map(text);
-    let calls: Vec<usize> = (0..tokens.len()).filter(|at| is_call(tokens, *at)).collect();
-    let mut found = BTreeSet::new();
-    for (number, name) in calls.iter().copied().enumerate() {
-        let fault = &*tokens[name].text;
-        let repair = match functions::find(fault).and_then(Function::repair) {
-            None | Some(Repair::Needless) => continue,
-            Some(repair) => repair.function_name(),
-        };
-        let repairs = |later: &usize| {
-            repair == Some(&*tokens[*later].text) && (first(*later).is_none() || first(*later) == first(name))
-        };
-        // A handle that is not in a variable of its own, such as one in a list, may be that of any such `end`.
-        let is_kept = call_start(tokens, name)
-            .checked_sub(1)
-            .is_some_and(|at| ["(", "[", ",", ":"].iter().any(|sign| tokens[at].is(sign)));
-        let ends = |later: &usize| {
-            let source = ended(tokens, *later).and_then(|variable| source(tokens, variable, *later));
-            let is_chained = partner(tokens, name + 1) + 2 == *later && tokens[*later - 1].is(".");
-            tokens[*later].is("end") && source.map_or(is_kept || is_chained, |source| source == name)
-        };
-        if !calls[number + 1..].iter().any(|later| repairs(later) || ends(later)) {
-            found.insert(format!("{fault} {}", first(name).unwrap_or_default()));
-        }
-    }
-    found
-}
-
-#[cfg(test)]
-mod tests {
-    use super::super::tokens::tokens;
-    use super::*;
-
-    const SECOND: Nanos = 1_000_000_000;
-
-    #[test]
-    fn a_fault_knows_what_determines_its_time() {
-        let text = "let c = cluster(); kubectl(\"run a --image=b\"); run_for(\"5s\"); c.crash(\"x\"); \
-            at(\"9s\", || restart(\"x\")); during(\"1s\", \"2s\", || hang(\"y\")); kubectl(\"drain worker-1\"); f();";
-        let all = tokens(text);
-        let found = faults(&all);
-        let times: Vec<Vec<Nanos>> =
-            found.iter().map(|fault| fault.times.iter().map(|(_, time)| time / SECOND).collect()).collect();
-        assert_eq!(times, [vec![], vec![9], vec![1, 2], vec![]]);
-        assert_eq!(found[0].pause.clone().map(|(at, time)| (&text[at], time)), Some(("\"5s\"", 5 * SECOND)));
-        let earlier: Vec<&str> = found[0].earlier.iter().map(|at| &*all[*at].text).collect();
-        assert_eq!(earlier, ["run_for", "kubectl"]);
-        assert!(found[1..].iter().all(|fault| fault.pause.is_none() && fault.earlier.is_empty()));
-    }
-
-    #[test]
-    fn faults_in_blocks_are_found_once() {
-        let all = tokens("fn f(n) { crash(n); } for n in [1] { if n > 0 { f(n); heal(); } } pods(); restart(\"a\");");
-        let found: Vec<String> = faults(&all).iter().map(|fault| all[fault.tokens.start].text.to_string()).collect();
-        assert_eq!(found, ["crash", "heal", "restart"]);
-    }
-
-    #[test]
-    fn a_fault_is_repaired_by_a_later_call_for_the_same_thing() {
-        let count = |text: &str| unrepaired(&tokens(text)).len();
-        assert_eq!(count("crash(\"a\"); restart(\"a\"); cut(\"a\", \"b\"); heal(); kill_container(\"x\");"), 0);
-        assert_eq!(count("restart(\"a\"); crash(\"a\"); restart(\"b\"); hang(\"c\");"), 2);
-    }
-
-    #[test]
-    fn a_fault_is_repaired_by_the_end_of_its_handle() {
-        let count = |text: &str| unrepaired(&tokens(text)).len();
-        assert_eq!(count("let a = crash(\"a\"); let b = c.hang(\"b\"); at(\"9s\", || a.end()); end(b);"), 0);
-        assert_eq!(count("let all = [crash(\"a\")]; all.push(hang(\"b\")); for f in all { f.end(); }"), 0);
-        assert_eq!(count("let a = crash(\"a\"); let b = hang(\"b\"); b.end(); let a = cut(\"c\"); a.end();"), 1);
-    }
-
-    #[test]
-    fn faults_of_the_api_server_and_the_pod_network_are_found_and_calls_are_none() {
-        let all = tokens(
-            "let c = calls(\"a\", \"b\"); pod_network_down(\"n\"); certificates_expire(\"1s\"); \
-            api_server(#{ cpu: 1 }); c.end();",
-        );
-        let found: Vec<String> = faults(&all).iter().map(|fault| all[fault.tokens.start].text.to_string()).collect();
-        assert_eq!(found, ["pod_network_down", "certificates_expire", "api_server"]);
-        assert_eq!(unrepaired(&all).len(), 3);
-    }
-
-    #[test]
-    fn ends_go_with_their_faults_and_that_of_traffic_stays() {
-        let all = tokens(
-            "let t = traffic(\"s\"); let f = crash(\"a\"); run_for(\"5s\"); f.end(); \
-            let d = during(\"1s\", \"2s\", || { hang(\"b\"); }); d.end(); t.end();",
-        );
-        let found = faults(&all);
-        assert!(found[1].pause.is_some() && found[2].times.len() == 2, "{found:?}");
-        let moved = found[0].scheduled(&all, "let f = crash(\"a\")", "+1s");
-        assert_eq!(moved, "let f = (); at(\"+1s\", || { f = crash(\"a\"); });");
-        let rest: String = without_faults(&all).iter().map(|token| &*token.text).collect();
-        assert_eq!(rest, "lett=traffic(\"s\");run_for(\"5s\");t.end();");
-    }
 }

@@ -26,7 +26,7 @@ pub(super) const PASSES: [Pass; 9] = [
 ];
 
 /// The tokens with other ones in place of some ranges, which are in order.
-pub(super) fn replaced(tokens: &[Token], parts: &[(Range<usize>, Vec<Token>)]) -> Script {
+fn replaced(tokens: &[Token], parts: &[(Range<usize>, Vec<Token>)]) -> Script {
     let mut script = Vec::with_capacity(tokens.len());
     let mut at = 0;
     for (range, new) in parts {

@@ -12,16 +12,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use rayon::prelude::*;
-use script::{FailedCheck, Options, Script};
+use script::variation::Role;
+use script::{FailedCheck, Place};
 use simulation::duration;
 use simulation::session::Nanos;
 
-use super::attempt::Attempt;
-use super::faults::{is_call, unrepaired, without_faults};
+use super::attempt::{Attempt, Runner};
 use super::layout::{Printed, print};
 use super::reductions::{PASSES, Pass, size, without_cluster_handle};
 use super::search::{Broken, Prepared};
-use super::tokens::{Spot, Token, blocks, partner, statements, tokens};
+use super::texts::Texts;
+use super::tokens::{Spot, Token, blocks, is_call, partner, statements, tokens};
 use super::variants::Source;
 
 /// Maximum number of scripts that are tried.
@@ -49,8 +50,8 @@ enum Control {
 /// The smallest script found.
 #[derive(Clone, Debug)]
 pub struct Smallest {
-    /// The script, with a comment that says what breaks.
-    pub text: String,
+    /// The script, with a comment that says what breaks. Its modules are those of the failing attempt.
+    pub texts: Texts,
     /// How the expectation breaks in it.
     pub failure: FailedCheck,
     /// Number of scripts that were tried.
@@ -58,8 +59,9 @@ pub struct Smallest {
 }
 
 struct Shrinker<'a> {
-    script: &'a Script,
-    options: Options,
+    runner: Runner,
+    /// Those of the failing attempt.
+    texts: &'a Texts,
     /// Where the expectation stands in the failing script. Tokens keep their places while others are removed.
     target: Spot,
     /// Places of tokens that stay.
@@ -68,7 +70,7 @@ struct Shrinker<'a> {
     tested: Vec<BTreeSet<Spot>>,
     controls: Vec<Control>,
     /// Faults without a repair in the failing script; a smaller one has no others.
-    unrepaired: BTreeSet<String>,
+    unrepaired: BTreeSet<(&'static str, Option<String>)>,
     /// Whether a time may only be rounded up, since anything breaks that is not given enough time.
     only_rounds_up: bool,
     /// Whether the failing script runs to its end.
@@ -81,42 +83,45 @@ struct Shrinker<'a> {
 /// Reduces the script of a broken expectation. `going_on` gets the number of scripts tried and the number of lines, and
 /// decides whether to continue. `None` if the expectation does not stand in the script itself.
 pub fn shrink(prepared: &Prepared, broken: &Broken, going_on: &mut dyn FnMut(u32, usize) -> bool) -> Option<Smallest> {
-    let Prepared { script, options, .. } = prepared;
+    let Runner { script, options } = &prepared.runner;
     if broken.failure.place.file != script.name {
         return None;
     }
-    let mut found: Vec<Token> = tokens(&broken.text);
+    let mut found: Vec<Token> = tokens(&broken.texts.script);
     let target = (broken.failure.place.line, broken.failure.place.column);
     let target = found.iter().find(|token| token.spot >= target && token.is_word())?.spot;
     let mut shrinker = Shrinker {
-        script,
-        options: options.clone(),
+        runner: prepared.runner.clone(),
+        texts: &broken.texts,
         target,
         kept: BTreeSet::new(),
         tested: Vec::new(),
         controls: Vec::new(),
-        unrepaired: unrepaired(&found),
+        unrepaired: BTreeSet::new(),
         only_rounds_up: !found.iter().any(|token| token.spot == target && (token.is("always") || token.is("never"))),
         complete: broken.complete,
         useless: BTreeSet::new(),
         scripts: 0,
     };
     let (_, attempt) = shrinker.run(&found);
-    shrinker.options.until = options.until.min(attempt.end.saturating_add(SPARE_TIME));
-    shrinker.options.limits.operations = options.limits.operations.min(MAX_OPERATIONS);
+    shrinker.unrepaired = attempt.list_unrepaired();
+    shrinker.runner.options.until = options.until.min(attempt.end.saturating_add(SPARE_TIME));
+    shrinker.runner.options.limits.operations = options.limits.operations.min(MAX_OPERATIONS);
     // So that the expectation does not depend on the variable that holds the cluster.
     found = without_cluster_handle(&found).filter(|script| shrinker.failure(script).is_some()).unwrap_or(found);
     shrinker.kept = with_functions(&found, innermost(&found, target));
     shrinker.tested = tested(&found);
-    let mut best = (found.clone(), shrinker.failure(&found)?);
+    let (failure, attempt) = shrinker.failure(&found)?;
     let all = [Control::Elsewhere, Control::Unharmed, Control::AtFirst];
-    shrinker.controls = all.into_iter().filter(|control| shrinker.holds(*control, &best.0, &best.1)).collect();
+    shrinker.controls =
+        all.into_iter().filter(|control| shrinker.holds(*control, &found, &failure, &attempt)).collect();
+    let mut best = (found, failure);
     if !shrinker.controls.is_empty() {
         shrinker.reduce(&mut best, going_on);
     }
     let (smallest, failure) = best;
     let text = format!("{}{}", comment(&failure), print(&smallest).text);
-    Some(Smallest { text, failure, scripts: shrinker.scripts })
+    Some(Smallest { texts: broken.texts.with_script(text), failure, scripts: shrinker.scripts })
 }
 
 /// Virtual time to the millisecond.
@@ -169,64 +174,53 @@ fn with_functions(tokens: &[Token], statement: Range<usize>) -> BTreeSet<Spot> {
 impl Shrinker<'_> {
     fn run(&self, tokens: &[Token]) -> (Printed, Attempt) {
         let printed = print(tokens);
-        let attempt = Attempt::run(self.script, &printed.text, &self.options);
+        let attempt = self.runner.run(&self.texts.with_script(printed.text.clone()));
         (printed, attempt)
     }
 
-    /// How the expectation breaks in a script; `None` if it does not.
-    fn failure(&self, tokens: &[Token]) -> Option<FailedCheck> {
+    /// How the expectation breaks in a script, and the run of the script; `None` if it does not break.
+    fn failure(&self, tokens: &[Token]) -> Option<(FailedCheck, Attempt)> {
         let (printed, attempt) = self.run(tokens);
-        if self.complete && attempt.error.is_some() {
+        if self.complete && !attempt.is_complete() || !attempt.list_unrepaired().is_subset(&self.unrepaired) {
             return None;
         }
-        let is_target = |failed: &FailedCheck| {
-            failed.place.file == self.script.name
-                && self.is_target(tokens, &printed, (failed.place.line, failed.place.column))
-        };
-        attempt.failed.into_iter().find(is_target)
+        let failure = attempt.failed.iter().find(|failed| self.is_target(tokens, &printed, &failed.place))?.clone();
+        Some((failure, attempt))
     }
 
     /// Whether the expectation stands at a place in the printed script.
-    fn is_target(&self, tokens: &[Token], printed: &Printed, spot: Spot) -> bool {
-        let mut places = printed.spots.iter().zip(tokens);
-        let there = places.find(|(place, token)| **place >= spot && token.is_word());
-        there.is_some_and(|(_, token)| token.spot == self.target)
+    fn is_target(&self, tokens: &[Token], printed: &Printed, place: &Place) -> bool {
+        let mut spots = printed.spots.iter().zip(tokens);
+        let there = spots.find(|(spot, token)| **spot >= (place.line, place.column) && token.is_word());
+        place.file == self.runner.script.name && there.is_some_and(|(_, token)| token.spot == self.target)
     }
 
-    /// Whether the expectation holds in a script under other conditions, although it breaks in it.
-    fn holds(&self, control: Control, tokens: &[Token], failure: &FailedCheck) -> bool {
+    /// Whether the expectation holds in a script under other conditions, although it breaks in its run `attempt`.
+    fn holds(&self, control: Control, tokens: &[Token], failure: &FailedCheck, attempt: &Attempt) -> bool {
+        let printed = print(tokens);
+        let texts = self.texts.with_script(printed.text.clone());
+        let is_target = |place: &Place| self.is_target(tokens, &printed, place);
         match control {
             Control::AtFirst => failure.since.is_some_and(|since| failure.at > since),
             Control::Unharmed => {
-                let unharmed = without_faults(tokens);
-                unharmed.len() < tokens.len() && self.runs_well(&unharmed)
+                let unharmed = self.runner.run_without(&texts, None, |it| it.role != Role::Command);
+                unharmed.is_some_and(|run| run.is_complete() && !run.failed.iter().any(|it| is_target(&it.place)))
             }
             Control::Elsewhere => {
-                let printed = print(tokens);
-                let source = Source::new(&printed.text);
+                let source = Source::new(&self.runner.script.name, &texts, &attempt.calls, Vec::new());
                 (1..=VARIANTS).any(|number| {
                     let variant = source.variant(number, 0);
-                    let attempt = Attempt::run(self.script, &variant.text, &self.options);
-                    let breaks = attempt.failed.iter().any(|failed| {
-                        let spot = variant.original(&source, (failed.place.line, failed.place.column));
-                        failed.place.file == self.script.name && self.is_target(tokens, &printed, spot)
-                    });
-                    !breaks && attempt.error.is_none()
+                    let run = self.runner.run(&variant.texts);
+                    run.is_complete() && !run.failed.iter().any(|it| is_target(&variant.original(&source, &it.place)))
                 })
             }
         }
     }
 
-    fn runs_well(&self, tokens: &[Token]) -> bool {
-        let (printed, attempt) = self.run(tokens);
-        let breaks = |failed: &FailedCheck| self.is_target(tokens, &printed, (failed.place.line, failed.place.column));
-        attempt.error.is_none() && !attempt.failed.iter().any(breaks)
-    }
-
     /// Whether a smaller script shows the same failure as the original one.
     fn is_as_good(&self, tokens: &[Token]) -> Option<FailedCheck> {
-        let failure = self.failure(tokens)?;
-        self.controls.iter().all(|control| self.holds(*control, tokens, &failure)).then_some(failure)
+        let (failure, attempt) = self.failure(tokens)?;
+        self.controls.iter().all(|control| self.holds(*control, tokens, &failure, &attempt)).then_some(failure)
     }
 
     fn reduce(&mut self, best: &mut (Vec<Token>, FailedCheck), going_on: &mut dyn FnMut(u32, usize) -> bool) {
@@ -259,7 +253,7 @@ impl Shrinker<'_> {
             let proposed: Vec<(usize, Vec<Token>)> =
                 proposed.filter(|(_, script)| self.is_allowed(script, &best.0)).collect();
             for batch in proposed.chunks(BATCH) {
-                let interrupted = self.options.interrupt.signal().is_some();
+                let interrupted = self.runner.options.interrupt.signal().is_some();
                 if interrupted || self.scripts >= MAX_SCRIPTS || !going_on(self.scripts, lines) {
                     return false;
                 }
@@ -284,7 +278,6 @@ impl Shrinker<'_> {
         size(script) < size(best)
             && is_same(&self.kept, script, best)
             && self.tested.iter().all(|part| is_same(part, script, best) || is_gone(part))
-            && unrepaired(script).is_subset(&self.unrepaired)
             && !(self.only_rounds_up && is_hurried(script, best))
             && !self.useless.contains(&print(script).text)
     }

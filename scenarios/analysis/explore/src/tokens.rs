@@ -184,6 +184,13 @@ fn code_length(rest: &str) -> usize {
     rest.len()
 }
 
+/// Whether the call of a function begins here: its name, followed by an opening bracket.
+pub(super) fn is_call(tokens: &[Token], at: usize) -> bool {
+    tokens[at].is_word()
+        && tokens.get(at + 1).is_some_and(|next| next.is("("))
+        && !at.checked_sub(1).is_some_and(|before| tokens[before].is("fn"))
+}
+
 /// The index of the bracket that closes the group opened at `open`; the last token if it is missing.
 pub(super) fn partner(tokens: &[Token], open: usize) -> usize {
     let mut depth = 0usize;

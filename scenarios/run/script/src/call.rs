@@ -208,13 +208,8 @@ impl Function {
     }
 
     /// Whether the function is a fault, or is moved like a fault.
-    pub fn disturbs(&self) -> bool {
+    pub(crate) fn disturbs(&self) -> bool {
         self.repair().is_some() || self.moves_like_fault
-    }
-
-    /// Whether `end` on the result stops a load, traffic or a process.
-    pub fn starts_activity(&self) -> bool {
-        matches!(self.returns, Returns::Process | Returns::Traffic | Returns::Load | Returns::Clients)
     }
 }
 

@@ -14,6 +14,7 @@ use crate::errors::{Fallible, Problem};
 pub(super) use crate::host::expectations::Test;
 use crate::host::{FaultHandle, Host, Plan, borrow, no_cluster, text};
 use crate::reading::Watch;
+use crate::variation::{Disturbance, Role};
 use crate::{standing, work};
 
 /// A second of virtual time. [ns]
@@ -216,6 +217,7 @@ fn scoped(call: &Call<'_>, closure: &FnPtr, owns: bool) -> Fallible<Vec<FaultId>
 /// Ends faults.
 fn end(call: &Call<'_>, faults: &[FaultId]) -> Fallible<()> {
     let mut host = borrow(call.host);
+    note_planned(&mut host, "end", Role::Repair);
     for name in host.session()?.end_faults(faults) {
         let text = host.session()?.end_text(&name);
         host.say(Kind::Fault, &format!("↯ {text}"))?;
@@ -232,8 +234,16 @@ fn strike(call: &Call<'_>, fault: &ChaosFault, handle: FaultHandle) -> Fallible<
     let faults = session.close_scope();
     let text = begun.map_err(Problem::of)?;
     host.idle_chaos.remove(&handle);
+    note_planned(&mut host, "chaos", Role::Fault);
     host.plan_end(fault.until, faults, handle);
     host.say(Kind::Fault, &format!("↯ {text}"))
+}
+
+/// Tells `explore` of a fault or an end that no call of the script has made.
+fn note_planned(host: &mut Host, function: &'static str, role: Role) {
+    if host.options.variation.is_some() {
+        host.outline.calls.disturbances.push(Disturbance::new(function, role));
+    }
 }
 
 /// Lets virtual time pass until a process ends, at most until `deadline`; `None` if it is still running.

@@ -28,6 +28,8 @@ pub(super) struct Imports {
     /// Modules that are being read, outermost first.
     open: Mutex<Vec<String>>,
     rewrite: Rewrite,
+    /// Texts that are used in place of these files.
+    replaced: BTreeMap<String, String>,
 }
 
 /// Gets a module and its text.
@@ -42,6 +44,7 @@ impl Imports {
             loaded: Mutex::default(),
             open: Mutex::default(),
             rewrite: |ast, _| Cow::Borrowed(ast),
+            replaced: BTreeMap::new(),
         }
     }
 
@@ -50,8 +53,16 @@ impl Imports {
         Imports { rewrite, ..self }
     }
 
+    /// Uses these texts in place of the files with their names.
+    pub(super) fn replaced_by(self, replaced: BTreeMap<String, String>) -> Self {
+        Imports { replaced, ..self }
+    }
+
     fn read(&self, path: &str) -> Result<String, Problem> {
         let file = file_name(path);
+        if let Some(text) = self.replaced.get(&file) {
+            return Ok(text.clone());
+        }
         let cannot = |problem: String| Problem::new(format!("cannot read the module `{path}`: {problem}"));
         match self.folder.file(Path::new(&file), MAX_FILE) {
             _ if path.contains('\\') => Err(outside(path)),

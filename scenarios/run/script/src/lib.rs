@@ -25,6 +25,7 @@
 //!   * `effects` – what the script has asked for in vain; `mistakes` – the same as results, also of several runs.
 //!   * [`notices`] – the simulator's own remarks; `typed`, `measured` – the commands and figures of a run.
 //! * `options`, `settings`, [`limits`] with `strings`, [`interrupt`] – how to run a script, and when to stop it.
+//! * [`variation`] – what `explore` changes in a run, and what it learns of the script's calls.
 //! * [`project`] – the settings that it has from `wavetank.toml`.
 //! * `script`, `imports`, [`recorded`] – its text; `parsed`, `names` with `map_keys`, `diagnosis` – its names, and
 //!   hints from them.
@@ -80,6 +81,7 @@ mod tests;
 mod title;
 mod typed;
 mod values;
+pub mod variation;
 pub mod words;
 mod work;
 

@@ -10,6 +10,7 @@ use crate::interrupt::Interrupt;
 use crate::limits::Limits;
 use crate::page::Checkpoints;
 use crate::parsed::Parsed;
+use crate::variation::Variation;
 
 /// Default limit on a script's virtual time. [ns]
 pub const DEFAULT_HORIZON: Nanos = 3_600_000_000_000;
@@ -40,6 +41,8 @@ pub struct Options {
     pub checkpoints: Option<Checkpoints>,
     /// Draws the pictures to suggest for each section. They are in the run's outline.
     pub offers_pictures: bool,
+    /// Set for the attempts of `explore`.
+    pub variation: Option<Variation>,
 }
 
 impl Default for Options {
@@ -57,6 +60,7 @@ impl Default for Options {
             parsed: None,
             checkpoints: None,
             offers_pictures: false,
+            variation: None,
         }
     }
 }

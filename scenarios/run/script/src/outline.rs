@@ -8,6 +8,8 @@ use page::Generated;
 use simulation::session::Nanos;
 use wavetank_reports::canvas::Scene;
 
+use crate::variation::CallRecord;
+
 #[derive(Clone, Debug, Default)]
 pub struct Outline {
     pub parts: Vec<Part>,
@@ -35,6 +37,8 @@ pub struct Outline {
     pub sections_without_offers: usize,
     /// Those errors, each with the heading of its section.
     pub offer_errors: Vec<String>,
+    /// Filled only in a run with a variation.
+    pub calls: CallRecord,
 }
 
 /// The times that the script has been given.

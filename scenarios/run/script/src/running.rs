@@ -136,6 +136,7 @@ fn run_shared(shared: &Shared, script: &Script, kept: Kept<'_>) -> Run {
     host.options.overrides.folder.clone_from(&script.folder);
     host.offering = host.options.offers_pictures.then(|| Offering::new(script.stem()));
     let options = host.options.clone();
+    let is_varied = options.variation.is_some();
     drop(host);
     let texts = imports::Texts::default();
     imports::lock(&texts).insert(script.name.clone(), script.text.clone());
@@ -148,6 +149,9 @@ fn run_shared(shared: &Shared, script: &Script, kept: Kept<'_>) -> Run {
         report.place = report.place.clone().in_source(&script.name, &::page::Origins::of(&script.text));
     }
 
+    if is_varied {
+        run.outline.calls.texts.clone_from(&imports::lock(&texts));
+    }
     if let Some(record) = inputs {
         run.outline.sources = imports::lock(&texts).values().cloned().collect();
         run.outline.inputs = record.inputs().into_values().map(|input| input.real).collect();
@@ -352,7 +356,8 @@ pub(crate) fn engine(host: &Shared, script: &Script, options: &Options, texts: i
     engine.register_global_module(StandardPackage::new().as_shared_module());
     engine.set_optimization_level(OptimizationLevel::None);
     engine.set_strict_variables(true);
-    let imports = Imports::new(borrow(host).files.folder(&script.folder), texts);
+    let replaced = options.variation.as_ref().map_or_else(Default::default, |variation| variation.modules.clone());
+    let imports = Imports::new(borrow(host).files.folder(&script.folder), texts).replaced_by(replaced);
     engine.set_module_resolver(imports.rewritten_by(|ast, text| Rewriter::of(text).add_hooks(ast)));
     options.limits.install(&mut engine);
     count_operations(&mut engine, options.limits.operations, options.interrupt.clone());

@@ -13,6 +13,7 @@ mod commands;
 mod comparisons;
 mod controllers;
 mod devices;
+mod disturbances;
 mod drain;
 mod effects;
 mod endings;
@@ -197,7 +198,7 @@ fn call(
     jobs::refuse_without_cluster(host, function, &call.args)?;
     standstill::check(context, host, function.name)?;
     // Passed on as a panic, not as an error: a script must not catch it and go on with a broken cluster.
-    panics::contain(|| effects::run_recorded(&call)).unwrap_or_else(|crash| {
+    panics::contain(|| disturbances::run_noted(&call)).unwrap_or_else(|crash| {
         borrow(host).crashed_at.get_or_insert(call.place());
         crash.resume()
     })

@@ -146,7 +146,7 @@ fn seconds(call: &Call<'_>) -> Fallible<Dynamic> {
 
 /// The first argument as a time that is not in the past.
 fn future(call: &Call<'_>, now: Nanos) -> Fallible<Nanos> {
-    let time = call.duration(0)?;
+    let time = call.duration(0)?.saturating_add(borrow(call.host).outline.calls.paused);
     if time < now {
         let name = call.function.name;
         let text = format!("`{name}` is given {}, but it is already {}", duration::text(time), duration::text(now));
