@@ -304,16 +304,6 @@ impl Packed for Origin {
     }
 }
 
-impl Packed for std::sync::Arc<FaultNote> {
-    fn pack(&self, out: &mut Packer) {
-        FaultNote::pack(self, out);
-    }
-
-    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
-        Packed::unpack(from).map(std::sync::Arc::new)
-    }
-}
-
 impl Packed for LeaseId {
     fn pack(&self, out: &mut Packer) {
         self.0.pack(out);
