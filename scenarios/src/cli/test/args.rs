@@ -24,14 +24,14 @@ wavetank also reads snapshots of older versions, and --update rewrites them in t
 `lib` contain modules and are skipped.
 
 A lesson needs no snapshot. The output that it shows below a command must match what the command prints, apart from \
-generated names, ages and addresses. A line `...` matches any number of lines. In a folder, a Markdown file is tested \
-if it has a comment `<!-- wavetank: … -->`, or if wavetank.toml lists it in `chapters`.
+generated names, ages and addresses. A line `...` matches any number of lines. In a folder, a file is a lesson if \
+it calls kubectl or etcdctl, shows an output, has a comment `<!-- wavetank: … -->`, or is listed in `chapters`.
 
 The run of a failed test is written to out/NAME-test, where `wavetank why` and `wavetank chart` can read it. The \
 table [test] in wavetank.toml can set paths, timeout, seeds and strict.
 
 Examples:
-  wavetank test tests/                   test every script in the folder and its subfolders
+  wavetank test tests/                   test every script and lesson in the folder and its subfolders
   wavetank test tests/ --update          write new snapshots, which you can review with git diff
   wavetank test lesson.md                check the outputs that a lesson shows
   wavetank test tests/ --review          accept or reject each changed snapshot
