@@ -313,13 +313,3 @@ impl Packed for LeaseId {
         Packed::unpack(from).map(LeaseId)
     }
 }
-
-impl Packed for std::sync::Arc<Explanation> {
-    fn pack(&self, out: &mut Packer) {
-        Explanation::pack(self, out);
-    }
-
-    fn unpack(from: &mut Unpacker<'_>) -> Option<Self> {
-        Packed::unpack(from).map(std::sync::Arc::new)
-    }
-}
