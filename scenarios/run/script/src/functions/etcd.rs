@@ -184,17 +184,9 @@ fn taken_apart(
         return Ok((None, Vec::new()));
     }
     let tools = rest.iter().map(|stage| tool(stage)).collect::<Result<Vec<_>, Problem>>()?;
-    let inner = Call {
-        context: call.context,
-        host: call.host,
-        function: call.function,
-        main: call.main,
-        args: {
-            let mut args = call.args.clone();
-            args[command] = first.trim().into();
-            args
-        },
-    };
+    let mut args = call.args.clone();
+    args[command] = first.trim().into();
+    let inner = Call { args, ..*call };
     let mut line = read(&inner, command, stdin, program)?;
     line.shown = format!("{} |{}", line.shown, rest.join("|"));
     Ok((Some(line), tools))
