@@ -49,6 +49,7 @@ pub fn drawn(session: Session) -> Result<String, String> {
         checks: Default::default(),
         commands: Vec::new(),
         reports: Vec::new(),
+        steps: Default::default(),
         warnings: Vec::new(),
         notices: Default::default(),
         page: None,
