@@ -113,12 +113,12 @@ impl Finder<'_> {
             only_call(tokens, statement).filter(|name| tokens[*name].is("at") || tokens[*name].is("during"));
         let times = schedules.map_or_else(Vec::new, |name| literals(tokens, name));
         if let Some(name) = schedules.filter(|_| !times.is_empty()) {
-            if tokens[name].is("at") || items(tokens, name + 1).len() > 2 {
+            if has_own_time(tokens, name) {
                 return vec![movable(statement.clone(), Timing::Times(times), all)];
             }
             // `during` with a length starts at once, so its time moves only the end.
             let end = Mark { faults: BTreeSet::new(), ..all.clone() };
-            let start = Surroundings { pause: find_pause(tokens, before), ..Surroundings::default() };
+            let start = self.read_surroundings(statement, before, &all);
             return vec![
                 movable(statement.clone(), Timing::Statement(start), all),
                 movable(statement.clone(), Timing::Times(times), end),
@@ -149,7 +149,7 @@ impl Finder<'_> {
         let call = only_call(tokens, statement).filter(|name| self.marks.contains_key(name));
         // Without a semicolon, the handle may be the value of the block.
         let is_statement = tokens[statement.end - 1].is(";");
-        if mark.role != Role::Fault || !is_statement || call.is_none_or(|name| tokens[name].is("during")) {
+        if mark.role != Role::Fault || !is_statement || call.is_none_or(|name| has_own_time(tokens, name)) {
             return Surroundings { pause, ..Surroundings::default() };
         }
 
@@ -197,10 +197,18 @@ impl Finder<'_> {
 fn join<'a>(mut marks: impl Iterator<Item = &'a Mark>) -> Option<Mark> {
     let mut all = marks.next()?.clone();
     for mark in marks {
+        if all.faults.is_empty() {
+            all.target.clone_from(&mark.target);
+        }
         all.role = all.role.min(mark.role);
         all.faults.extend(&mark.faults);
     }
     Some(all)
+}
+
+/// Whether a call says when its closure runs, as `at` and `during(from, to, …)` do.
+fn has_own_time(tokens: &[Token], name: usize) -> bool {
+    tokens[name].is("at") || tokens[name].is("during") && items(tokens, name + 1).len() > 2
 }
 
 pub(super) fn defines_function(tokens: &[Token], statement: &Range<usize>) -> bool {

@@ -15,6 +15,7 @@ use wavetank_engine::kernel::random::{Rng, hash_bytes};
 
 use super::attempt::Write;
 use super::faults::{Literal, Movable, Surroundings, Timing, defines_function, find_movables};
+use super::marks::Position;
 use super::texts::{File, Texts, list_callers};
 use super::tokens::{Spot, Token, items, partner, statements};
 
@@ -27,6 +28,8 @@ pub(super) struct Source {
     pub fault_count: usize,
     /// The script comes first.
     files: Vec<File>,
+    /// The calls of `cluster`.
+    clusters: Vec<Position>,
     movables: Vec<Movable>,
     /// When which client writes while the script runs as it is written. After a write, a fault may do harm.
     writes: Vec<Write>,
@@ -70,7 +73,10 @@ impl Source {
         let files = File::list(name, texts, calls);
         let (movables, fault_count) = find_movables(&files, calls);
         let clients = clients(&files, calls);
-        Source { texts: texts.clone(), fault_count, files, movables, writes, clients }
+        let mut clusters = find_calls(&files, "cluster");
+        // A module that stays as it is needs no copy of its own.
+        clusters.retain(|(file, at)| *file == 0 || files[*file].first_called(*at, calls).is_some());
+        Source { texts: texts.clone(), fault_count, files, clusters, movables, writes, clients }
     }
 
     /// The variant with this number; 0 is the script itself. `seed` is added to the number for the cluster's seed.
@@ -119,7 +125,7 @@ impl Source {
         keys.extend(profile.map(|name| ("profile", serde_json::json!(name).to_string())));
         let mut edits = if keys.is_empty() { Vec::new() } else { self.with_keys(&keys) };
 
-        for (file, at) in self.find_calls("setting") {
+        for (file, at) in find_calls(&self.files, "setting") {
             let tokens = &self.files[file].tokens;
             let [name, default] = &items(tokens, at + 1)[..] else { continue };
             let name = tokens[name.start].plain_text();
@@ -129,17 +135,6 @@ impl Source {
             edits.push(Edit { file, part: tokens[at].at..tokens[partner(tokens, at + 1)].end(), text });
         }
         self.edited(edits).texts
-    }
-
-    /// The calls of a function: the number of the file, and the token with the name.
-    fn find_calls(&self, function: &str) -> Vec<(usize, usize)> {
-        let mut found = Vec::new();
-        for (number, file) in self.files.iter().enumerate() {
-            // A module may have a function of its own with that name.
-            let is_it = |at: &usize| file.tokens[*at].is(function) && (*at == 0 || !file.tokens[at - 1].is("::"));
-            found.extend(file.calls().filter(is_it).map(|at| (number, at)));
-        }
-        found
     }
 
     /// A fault at another time.
@@ -211,7 +206,7 @@ impl Source {
 
     /// Sets keys in the map given to `cluster`.
     fn with_keys(&self, keys: &[(&str, String)]) -> Vec<Edit> {
-        self.find_calls("cluster").into_iter().flat_map(|(file, call)| self.with_keys_in(file, call, keys)).collect()
+        self.clusters.iter().flat_map(|(file, call)| self.with_keys_in(*file, *call, keys)).collect()
     }
 
     /// An empty description gets all keys in one edit: two would have no comma between them.
@@ -309,6 +304,16 @@ impl Variant {
         }
         Some((&source.files[number], original + wanted - changed, false))
     }
+}
+
+fn find_calls(files: &[File], function: &str) -> Vec<Position> {
+    let mut found = Vec::new();
+    for (number, file) in files.iter().enumerate() {
+        // A module may have a function of its own with that name.
+        let is_it = |at: &usize| file.tokens[*at].is(function) && (*at == 0 || !file.tokens[at - 1].is("::"));
+        found.extend(file.calls().filter(is_it).map(|at| (number, at)));
+    }
+    found
 }
 
 /// Another duration in place of a literal one.
@@ -434,7 +439,7 @@ mod tests {
             ("let f = crash(\"etcd-0\"); f.end();", "let f = (); at(\"+"),
             ("at(\"+2s\", || crash(\"etcd-0\"));", "at(\"+2.0"),
             ("let t = \"2s\"; at(t, || crash(\"etcd-0\"));", "at(t, || { run_for("),
-            ("during(\"1s\", || crash(\"etcd-0\"));", "); during(\"1.0"),
+            ("during(\"1s\", || crash(\"etcd-0\"));", "|| during(\"1s"),
             ("switch 1 { 1 => crash(\"etcd-0\"), _ => () }", "1 => { run_for("),
             ("fn kill(name) { crash(name); } kill(\"etcd-0\");", "|| kill(\"etcd-0\")"),
             ("fn outage() { run_for(\"1s\"); crash(\"etcd-0\"); } outage();", "|| crash(\"etcd-0\")"),
