@@ -62,6 +62,7 @@ fn what_an_installer_would_have_made_is_neither_compared_nor_overwritten() {
             $ kubectl get pods -l app=shop\n{PODS}$ kubectl get pods -o name\npod/own\npod/shop\n\
             $ kubectl scale deployment shop --replicas=2\ndeployment.apps/shop scaled\n\
             $ kubectl get widgets\nNAME\nblue\n$ kubectl get secrets\n\
+            $ kubectl api-resources -o name | grep widgets\nwidgets.example.com\n\
             $ POD=$(kubectl get pods -l app=shop -o name)\n$ echo $POD\npod/shop\n\
             $ curl -s localhost:30080\nWelcome\n$ kubectl create configmap prices\n{confirmation}\n"
         ))
@@ -76,8 +77,9 @@ fn what_an_installer_would_have_made_is_neither_compared_nor_overwritten() {
         .run("test a.md")
         .ends(0)
         .prints_error("was not compared: it may need a call of `helm` that is not simulated");
-    folder.run("book a.md --format markdown").ends(0);
-    assert!(folder.read("site/a.md").contains(PODS), "{}", folder.read("site/a.md"));
+    folder.run("book a.md").ends(0);
+    let site = folder.read("site/a.html");
+    assert!(site.contains("pod/shop") && !site.contains("No resources found"), "{site}");
 }
 
 #[test]

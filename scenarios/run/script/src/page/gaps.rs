@@ -9,7 +9,7 @@ use kubectl::KubectlError;
 use page::{Command, Comparison};
 use simulation::commands::{self, Effect};
 
-use super::causes::may_create;
+use super::causes::{lacks_type, may_create};
 use super::{LeftOut, Outcome, PageRun};
 
 /// Words with which installers change a cluster without making objects.
@@ -67,8 +67,9 @@ pub(crate) fn explain_by_gap(command: &Command, outcome: &Outcome) -> Option<Lef
     let misses_something = if has_call(&command.text, is_write) {
         // Any other refusal of a write, and a file that cannot be read, are errors for a reader too.
         let mut errors = outcome.facts.failures.iter().flat_map(|failure| &failure.errors);
-        outcome.facts.list_refusals().any(|refusal| refusal.status.code == 404)
+        outcome.facts.list_refusals().any(|refusal| refusal.status.is_not_found())
             || errors.any(|error| matches!(error, KubectlError::UnknownKind { .. }))
+            || lacks_type(outcome)
     } else {
         // kubectl says on standard error that a list is empty.
         let has_only_remark = outcome.stdout.is_empty() && !outcome.stderr.is_empty();
@@ -138,9 +139,11 @@ impl PageRun {
     }
 }
 
-/// Whether a command reads the cluster in a way that its facts do not show.
-pub(super) fn reads_unobserved(command: &Command) -> bool {
-    command.place == page::Place::Container || has_call(&command.text, |call| call.program == "etcdctl")
+/// Whether a command reads the cluster without a request of kubectl. kubectl needs none to know the cluster's types.
+pub(super) fn reads_unobserved(command: &Command, outcome: &Outcome) -> bool {
+    command.place == page::Place::Container
+        || lacks_type(outcome)
+        || outcome.facts.failures.is_empty() && has_call(&command.text, |call| call.effect == Effect::Reads)
 }
 
 fn may_change_cluster(text: &str) -> bool {

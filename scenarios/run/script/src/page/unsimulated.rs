@@ -26,12 +26,12 @@ impl Unsimulated {
     }
 
     /// The gap of the cluster from which the output of a command comes.
-    pub fn find_gap(&mut self, command: &Command, facts: &CommandFacts) -> Option<Gap> {
-        if facts.cluster.is_some() {
+    pub fn find_gap(&mut self, command: &Command, outcome: &Outcome) -> Option<Gap> {
+        if outcome.facts.cluster.is_some() {
             self.gaps.remove(&Store::CLUSTER);
         }
-        let own = self.gaps.get(&Store::CLUSTER).filter(|_| reads_unobserved(command)).cloned();
-        pass_on(&mut self.gaps, facts, own)
+        let own = self.gaps.get(&Store::CLUSTER).filter(|_| reads_unobserved(command, outcome)).cloned();
+        pass_on(&mut self.gaps, &outcome.facts, own)
     }
 
     /// Notes that the cluster has a gap, if a command would have changed it for a reader.

@@ -246,7 +246,7 @@ fn carry_out(call: &Call<'_>, command: &Command, number: usize) -> Fallible<()> 
     outcome.has_other_output =
         handles_image || with(call, |following| following.run.page.plan.substitutes.contains_key(&command.line))?;
     report_assumptions(call, command)?;
-    outcome.gap = with(call, |following| following.unsimulated.find_gap(command, &outcome.facts))?;
+    outcome.gap = with(call, |following| following.unsimulated.find_gap(command, &outcome))?;
     let lack = facts::explain_lack(call, command, &outcome)?.or_else(|| explain_by_gap(command, &outcome));
     let unsimulated = with(call, |following| match lack {
         // An image build counts as run. But its output differs from a real build's, so a variable or a file that

@@ -25,8 +25,8 @@ pub(super) use self::history::may_create;
 pub(crate) use self::observed::{EXTERNAL_ADDRESS, observe, try_later};
 pub(crate) use self::sightings::find_sightings;
 pub use self::sightings::{Seen, Sighting};
-use super::PageRun;
 use super::course::heading_pattern;
+use super::{Outcome, PageRun};
 
 /// The first cause of a failure. Failures with equal causes are one group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -184,6 +184,12 @@ impl PageRun {
         self.skipped()
             .any(|(outcome, _)| history::may_create(&outcome.command) && !self.page.plan.is_replaced(outcome.line))
     }
+}
+
+/// Whether kubectl has failed because the cluster does not serve a type that its arguments name.
+pub(super) fn lacks_type(outcome: &Outcome) -> bool {
+    let mut signs = outcome.facts.failures.iter().map(|failure| messages::sign(&outcome.command, &failure.message));
+    signs.any(|sign| matches!(sign, Some(Sign::NoKind(_))))
 }
 
 /// Whether a change is about an object, whose kind is as a message has it: `deployments.apps` or `configmap`.

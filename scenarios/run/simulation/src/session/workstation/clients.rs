@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use container::{JournalEntry, NodePort, Protocol};
 use inputs::files::{UserFiles, decode_marked};
-use kubectl::{Files, Kubeconfigs, KubectlError};
+use kubectl::{Files, Kubeconfigs};
 use wavetank_engine::World;
 use wavetank_engine::container::files::{FileKind, Files as Tree};
 use wavetank_engine::container::{Container, Pid, Reader, Reply};
@@ -319,8 +319,7 @@ impl ClientIo<'_> {
         };
         let Some(Running { program: Program::Kubectl(kubectl), .. }) = self.processes.get(&process) else { return };
         let report = &kubectl.report;
-        let lacks_kind = report.errors.iter().any(|error| matches!(error, KubectlError::UnknownKind { .. }));
-        let has_asked = report.has_accepted_request || !report.refusals.is_empty() || lacks_kind;
+        let has_asked = report.has_accepted_request || !report.refusals.is_empty() || report.lacks_kind();
         if uses.has_passed_cluster || !has_asked {
             return;
         }
