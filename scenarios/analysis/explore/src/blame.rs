@@ -41,10 +41,15 @@ impl Comparison<'_> {
             // A closure may have been moved with the expectation in it.
             return !failed.is_scheduled;
         }
-        // A fault that makes a command fail has changed what the script does.
-        self.follows_last_fault(held)
-            && self.attempt.failed_commands == self.written.failed_commands
-            && self.is_lasting_harm(failed, held)
+        self.follows_last_fault(held) && self.has_same_premises(held) && self.is_lasting_harm(failed, held)
+    }
+
+    /// Whether the commands, and the expectations before the last disturbance, went as written. Otherwise the script
+    /// no longer tests the situation that it describes.
+    fn has_same_premises(&self, held: &CheckResult) -> bool {
+        let premises = self.written.calls.results.iter().take_while(|result| result.after < held.after);
+        self.attempt.failed_commands == self.written.failed_commands
+            && premises.zip(&self.attempt.calls.results).all(|(written, now)| written.held == now.held)
     }
 
     fn follows_last_fault(&self, result: &CheckResult) -> bool {
