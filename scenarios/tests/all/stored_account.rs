@@ -152,7 +152,8 @@ fn the_record_of_a_fault_has_its_kind_and_targets() {
         r#"pod_network_down("worker-3")"#,
         r#"watch_drop("kube-scheduler", "300ms", "expire")"#,
     ];
-    let then = faults.map(|fault| format!(r#"let fault = {fault}; run_for("1s"); fault.end(); run_for("1s");"#));
+    let end = r#"run_for("1s"); fault.end(); run_for("1s");"#;
+    let then = faults.map(|fault| format!("let fault = {fault}; // may have no effect\n{end}"));
     let (observed, derived) = observed_and_derived(&run("", &then.concat()));
 
     assert_eq!(derived.faults.len(), faults.len());
@@ -198,7 +199,7 @@ fn a_trace_with_only_labels_gets_its_faults_from_the_account_or_else_from_the_la
 
 #[test]
 fn a_stored_fault_goes_by_its_values_and_not_by_its_label() {
-    let folder = run("", r#"pod_network_down("worker-1"); run_for("1s");"#);
+    let folder = run("", r#"pod_network_down("worker-1"); run_for("1s"); // may have no effect"#);
     let trace = folder.read("out/a/trace.jsonl");
     assert!(trace.contains(r#""targets":{"pod-network":[{"node":"worker-1"}]},"names":["worker-1"]"#));
     folder.write("out/a/trace.jsonl", &trace.replace("no pod network on worker-1", "node/worker-2 down"));

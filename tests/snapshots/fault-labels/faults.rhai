@@ -13,8 +13,8 @@ let faults = [
     || slow_cpu("all nodes", 2),
     || clock_skew("kube-scheduler", "5s"),
     || watch_delay("kube-scheduler", "1s"),
-    || registry_lacks("nginx:9"),
-    || registry_down("ghcr.io"),
+    || registry_lacks("nginx:9"), // may have no effect
+    || registry_down("ghcr.io"), // may have no effect
     || pod_network_down("worker-2"),
     // The label of this one does not tell its target.
     || crash("deployment/web"),
