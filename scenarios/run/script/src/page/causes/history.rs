@@ -112,6 +112,7 @@ impl History<'_> {
         let of_message = || self.explain(sign?);
         let cause = self.of_variable().or_else(of_message).or_else(|| self.explain(outcome.sign.clone()?));
         let cause = cause.or_else(|| self.of_input()).or_else(|| self.of_search());
+        let cause = cause.or_else(|| Some(self.of_left_out(outcome.left_out.as_ref()?)));
         Some(cause.unwrap_or_else(|| Cause::new(Owner::Unknown, "wavetank found no cause").at(outcome.line)))
     }
 
