@@ -71,7 +71,7 @@ fn run(seed: Option<u64>) -> Results {
     Results {
         mistakes: without_flags(tested["results"][0]["message"].as_str().unwrap()),
         chart: folder.read("run/timeline.svg"),
-        chart_description: drawn.stdout + &drawn.stderr,
+        chart_description: [drawn.stdout, drawn.stderr].concat(),
         snapshot: without_flags(&folder.read("x.snapshot")),
     }
 }
