@@ -17,6 +17,9 @@ expect(shell("grep x /dev/null").code == 1, "of a shell");
 let job = start("get pod sixth");
 expect(job.wait().code == 1, "of a job");
 snapshot("refusal", find("seventh"));
+expect_eq(shell("kubectl get nodes | grep -c NotReady").stdout, "0\n");
+shell("kubectl get configmap once || kubectl create configmap once");
+expect(shell("kubectl get pod ninth 2>&1 | wc -l").stdout != "", "a redirected error");
 kubectl("delete pod eighth"); // may have no effect
 "#;
 
@@ -29,6 +32,8 @@ answer = kubectl("get nodes");
 expect(answer.code == 0, "the variable has another result by now");
 start("get pod fourth").wait();
 kubectl("apply -f typo.yaml");
+expect_eq(shell("kubectl get podz | wc -l").stdout.trim(), "0");
+shell("kubectl get nodes | grep NotReady");
 "#;
 
 #[test]
@@ -51,4 +56,22 @@ fn a_failed_command_that_nothing_checks_fails_all_but_run() {
     folder.run("sweep x.rhai --seeds 1..2").ends(1).says("2 with a failed command").says(COMMAND);
     folder.run("sweep x.rhai --compare --set kubelet.maxPods=50,60").ends(1).says(COMMAND);
     folder.run("explore x.rhai --runs 2").ends(1).says(COMMAND);
+}
+
+#[test]
+fn a_stored_output_does_not_reveal_a_secret() {
+    let folder = Folder::new("effects-secret");
+    folder.write(
+        "db.yaml",
+        "{apiVersion: v1, kind: Secret, metadata: {name: shop}, stringData: {password: made-up-4711}}",
+    );
+    let script = r#"cluster(#{ nodes: 1 });
+        kubectl("apply -f db.yaml");
+        kubectl("create secret generic known --from-literal=word=in-the-script");
+        kubectl("get secret shop -o jsonpath={.data}");
+        for name in ["shop", "known"] { shell(`kubectl get secret ${name} -o jsonpath={.data.*} | base64 -d`); }"#;
+    folder.write("x.rhai", script);
+    folder.run("test x.rhai --update").ends(0);
+    insta::assert_snapshot!(folder.read("x.snapshot"));
+    folder.run("test x.rhai").ends(0);
 }

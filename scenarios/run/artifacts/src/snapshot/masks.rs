@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use page::{Form, Generated};
 use regex::Regex;
 use script::Run;
-use script::outline::ScriptTimes;
+use script::outline::{PrivateValues, ScriptTimes};
 use simulation::duration;
 use wavetank_reports::account::Nanos;
 
@@ -55,6 +55,7 @@ static NUMBER: LazyLock<Regex> = LazyLock::new(|| compile(r#"(?:^|[\s(\[=,])([0-
 pub(super) struct Masks<'a> {
     generated: Generated,
     times: &'a ScriptTimes,
+    secrets: &'a PrivateValues,
 }
 
 impl<'a> Masks<'a> {
@@ -69,7 +70,7 @@ impl<'a> Masks<'a> {
         for typed in &run.commands {
             record_printed(&mut generated, &typed.line, &typed.output);
         }
-        Masks { generated, times: &run.outline.times }
+        Masks { generated, times: &run.outline.times, secrets: &run.outline.secrets }
     }
 
     pub fn mark(&self, text: &str) -> String {
@@ -85,6 +86,17 @@ impl<'a> Masks<'a> {
     pub fn mark_with_times(&self, text: &str) -> String {
         let times = Vec::from_iter(find_groups(&NUMBER, text).filter(|place| self.is_time(&text[place.clone()])));
         insert_marks(text, self.find_values(text).into_iter().chain(times.iter().cloned()).collect(), &times)
+    }
+
+    /// Hides the values of Secrets in a marked text. A generated value, such as a token, keeps its mark.
+    pub fn hide_secrets(&self, marked: &str) -> String {
+        let mut text = String::new();
+        for piece in marked.split_inclusive(END) {
+            let (plain, generated) = piece.split_at(piece.find([VALUE, TIME]).unwrap_or(piece.len()));
+            text += &self.secrets.hide(plain);
+            text += generated;
+        }
+        text
     }
 
     fn find_values(&self, text: &str) -> Vec<Range<usize>> {

@@ -39,8 +39,14 @@ static LOG_HEADER: LazyLock<Regex> =
 
 /// The lines to keep of the output of `command`, with marks around their generated values.
 pub(super) fn mark(command: &str, meaning: &Meaning, output: &str, masks: &Masks<'_>) -> Vec<String> {
-    let lines = mark_recorded(command, meaning, output, masks);
-    lines.iter().map(|line| mark_groups(&LOG_HEADER, line, &|_| false)).collect()
+    let mut lines = Vec::new();
+    for line in mark_recorded(command, meaning, output, masks) {
+        let line = mark_groups(&LOG_HEADER, &line, &|_| false);
+        // These have only names, and a Secret's user name is often that of a workload too.
+        let has_only_names = meaning.prints_table() || meaning.confirms && confirmed(&line).is_some();
+        lines.push(if has_only_names { line } else { masks.hide_secrets(&line) });
+    }
+    lines
 }
 
 /// The lines to keep, with marks around the values that `masks` knows.
@@ -54,7 +60,12 @@ pub(super) fn mark_recorded(command: &str, meaning: &Meaning, output: &str, mask
 }
 
 /// The lines to keep, each as `mask` returns it. `restarts` is how the masked restarts of a pod begin.
-pub(super) fn select(meaning: &Meaning, output: &str, restarts: &str, mask: &mut dyn FnMut(&str) -> String) -> Vec<String> {
+pub(super) fn select(
+    meaning: &Meaning,
+    output: &str,
+    restarts: &str,
+    mask: &mut dyn FnMut(&str) -> String,
+) -> Vec<String> {
     let mut lines = Vec::new();
     for line in output.lines().filter(|line| meaning.prints_any_text() || !PROGRESS.is_match(line)) {
         lines.extend(match mask(&plain(line)) {

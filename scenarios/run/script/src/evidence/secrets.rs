@@ -51,6 +51,16 @@ impl KnownSecrets {
         self.mask.1.clone()
     }
 
+    /// Leaves out the values that one of the texts has, plain or encoded. `None` if no value remains.
+    pub fn make_mask_without(&self, texts: &[String]) -> Option<SecretMask> {
+        let mut values = Vec::from_iter(self.versions.values().flat_map(decode_values));
+        values.retain(|value| {
+            let spellings = [String::from_utf8_lossy(value).into_owned(), STANDARD.encode(value)];
+            !texts.iter().any(|text| spellings.iter().any(|spelling| text.contains(spelling.as_str())))
+        });
+        (!values.is_empty()).then(|| SecretMask::new(&values))
+    }
+
     pub fn make_screen<'a>(&'a self, mask: &'a SecretMask) -> Screen<'a> {
         Screen { mask, originals: self.originals.as_ref(), has_numeric_secret: self.has_numeric_secret }
     }

@@ -142,9 +142,13 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
 
 fn flow(host: &Shared, handle: TrafficHandle) -> Option<Flow> {
     let mut host = borrow(host);
-    host.note_state_read();
     host.note_read();
-    read_cluster(host.session.as_mut()?, handle).flows().into_iter().nth(handle.number)
+    let flow = read_cluster(host.session.as_mut()?, handle).flows().into_iter().nth(handle.number)?;
+    // A stream that has stopped says nothing about a later fault.
+    if !flow.stopped {
+        host.note_state_read();
+    }
+    Some(flow)
 }
 
 /// Notes that the script has looked at a stream, and returns the cluster in which the stream has run.
@@ -209,7 +213,9 @@ fn traffic_report(call: &Call<'_>) -> Fallible<Dynamic> {
         return Err(call.wrong("traffic", "what traffic(…) returned", given).into());
     };
     let mut host = borrow(call.host);
-    host.note_state_read();
+    if read_cluster(host.session()?, handle).flows().get(handle.number).is_some_and(|flow| !flow.stopped) {
+        host.note_state_read();
+    }
     let session = read_cluster(host.session()?, handle);
     let zero = session.zero();
     let Some(flow) = session.flows().into_iter().nth(handle.number) else { return Ok(Dynamic::UNIT) };

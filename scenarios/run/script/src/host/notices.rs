@@ -101,7 +101,26 @@ impl Host {
         }
         self.check_command(process, command, exit, &place, result);
         let prefix = self.processes.get(&process).map_or(String::new(), Process::prefix);
-        self.report_failure(&prefix, command, exit, place, result)
+        if result.is_some() && failed::has_matched_nothing(command, exit) {
+            return Ok(());
+        }
+        let hidden = self.find_hidden_failure(process, command, exit);
+        self.report_failure(&prefix, command, hidden.as_ref().unwrap_or(exit), place, result)
+    }
+
+    /// The failure of a kubectl whose exit code the shell has dropped, as in `kubectl get podz | wc -l`. A lesson shows
+    /// such an error instead.
+    fn find_hidden_failure(&self, process: ProcessId, command: &str, exit: &Exit) -> Option<Exit> {
+        // A list of commands may handle the failure, as with `||` or `if`.
+        let line = command.lines().next()?;
+        let is_list = line.contains("||") || line.contains(';') || command.contains('\n') && !line.contains("<<");
+        if self.page.is_some() || is_list || exit.code != 0 {
+            return None;
+        }
+        // An error that was sent elsewhere is expected.
+        let mut failures = self.processes.get(&process)?.facts.failures.iter();
+        let shown = failures.find(|it| !it.message.trim().is_empty() && exit.stderr.contains(it.message.trim()))?;
+        Some(Exit { code: 1, stdout: String::new(), stderr: shown.message.clone() })
     }
 
     /// Adds a notice about a command that has failed unexpectedly.

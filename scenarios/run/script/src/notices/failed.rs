@@ -52,6 +52,13 @@ pub(crate) fn failed(line: &str, exit: &Exit) -> bool {
     !is_last_answer && !is_first_answer
 }
 
+/// Whether the line ends in a `grep` that has found no line. For a script that reads the output, that is an answer.
+pub(crate) fn has_matched_nothing(line: &str, exit: &Exit) -> bool {
+    exit.code == 1
+        && exit.stderr.is_empty()
+        && commands::describe_all(line).last().is_some_and(|it| it.program == "grep")
+}
+
 /// Whether the exit code means neither success nor Ctrl-C.
 pub(crate) fn is_error(exit: &Exit) -> bool {
     exit.code != 0 && exit.code != INTERRUPTED

@@ -74,6 +74,8 @@ impl Reader {
 
     fn excuses(&self, node: &ASTNode<'_>) -> bool {
         match node {
+            // With `list ?? []`, the script says that the list may be missing.
+            ASTNode::Stmt(Stmt::For(parts, _)) => matches!(parts.2.expr, Expr::Coalesce(..)),
             _ if self.excused == Excused::None => false,
             ASTNode::Stmt(Stmt::If(flow, _) | Stmt::TryCatch(flow, _)) => {
                 self.excused == Excused::Conditional || self.may_check(&flow.body) && self.may_check(&flow.branch)
