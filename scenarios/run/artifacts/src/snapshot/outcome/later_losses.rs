@@ -72,8 +72,10 @@ pub(super) fn leave_out(
 ) -> Workload {
     let mut spared = workload.clone();
     spared.pods = add_lost_pods(&workload.pods, losses, cut);
-    for removals in spared.removals.values_mut() {
-        removals.retain(|removal| !losses.contains_key(&removal.at));
+    for (reason, removals) in &mut spared.removals {
+        // A later drain also evicts pods that are still starting, which is no loss.
+        let is_later_drain = matches!(reason, Reason::Evicted { .. }) && removals.iter().all(|it| it.at >= cut);
+        removals.retain(|removal| !is_later_drain && !losses.contains_key(&removal.at));
     }
     for instants in spared.restarts.values_mut() {
         instants.retain(|at| *at < cut);
