@@ -69,7 +69,7 @@ impl Snapshot {
             run.outline.record_generated(session.world());
         }
         let filing = Filing::ByCause(of_run::list_faults(run));
-        let steps = of_run::steps(run, options, &run.outline.attempts, output::mark, &filing);
+        let steps = of_run::steps(run, options, &run.outline.attempts, of_run::CURRENT, &filing);
         Snapshot { made: Made::of(run, options), steps }
     }
 

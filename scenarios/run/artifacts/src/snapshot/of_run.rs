@@ -156,12 +156,7 @@ struct Origins<'a> {
 }
 
 impl<'a> Origins<'a> {
-    fn of<'b>(
-        run: &'a Run,
-        options: &Options,
-        nodes: impl Iterator<Item = &'b String>,
-        form: Form,
-    ) -> Self {
+    fn of<'b>(run: &'a Run, options: &Options, nodes: impl Iterator<Item = &'b String>, form: Form) -> Self {
         let script = join_sources(run, options);
         let masks = Masks::of(run, &script);
 
@@ -228,12 +223,16 @@ impl<'a> Origins<'a> {
         let marked = (self.form.mark_output)(line, &meaning, &typed.output, &self.masks);
         let lines = marked.iter().map(|printed| self.without_nodes(printed.trim_end(), line)).collect();
         let is_output_stored = !run.outline.unstored_outputs.contains(&index);
-        let original = Original { title, lines, command: Some(index) };
+        let original = Original { title, lines, command: Some(index), meaning };
 
         let command = Command {
             line: hide(&original.title),
             exit: typed.code.map_or(Exit::Running, Exit::Code),
-            output: if is_output_stored { output::reduce(&original.meaning, original.hide_lines()) } else { Vec::new() },
+            output: if is_output_stored {
+                output::reduce(&original.meaning, original.hide_lines())
+            } else {
+                Vec::new()
+            },
             is_output_stored,
         };
         (Entry::Command(command), original)

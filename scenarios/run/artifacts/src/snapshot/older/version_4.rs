@@ -18,8 +18,6 @@ use crate::snapshot::step::{Entry, Step};
 use crate::snapshot::text::{self, ReadError};
 use crate::snapshot::{Difference, Snapshot, added, compare, of_run, output};
 
-pub(super) const FORM: of_run::Form = of_run::Form { read_meaning, mark_output };
-
 /// Those of `rollout undo` about an applied object, of `set env` about a renamed key, and in kubectl's log.
 static DROPPED_WARNINGS: LazyLock<Regex> = LazyLock::new(|| {
     compile(concat!(
@@ -59,10 +57,10 @@ pub(super) fn compare(before: &[Step], run: &Run, options: &Options) -> Differen
 }
 
 pub(super) fn make_steps(run: &Run, options: &Options, attempts: &BTreeMap<usize, Attempted>) -> Vec<Step> {
-    of_run::steps(run, options, attempts, mark_output, &Filing::UnderEarlierStep)
+    of_run::steps(run, options, attempts, of_run::Form { read_meaning, mark_output }, &Filing::UnderEarlierStep)
 }
 
-fn mark_output(command: &str, printed: &str, masks: &Masks<'_>) -> Vec<String> {
+fn mark_output(command: &str, meaning: &Meaning, printed: &str, masks: &Masks<'_>) -> Vec<String> {
     output::mark_recorded(command, meaning, &drop_warnings(command, printed), masks)
 }
 
