@@ -124,9 +124,10 @@ fn an_error_or_a_mistake_fails_an_attempt_in_which_nothing_was_moved() {
     let unchecked = searched(&format!("{NAMED}kubectl(\"get pod {name}\");"), 3);
     assert_eq!((unchecked.failed_commands[0].attempts, unchecked.has_passed()), (2, false));
 
-    let idle = searched(&format!("{NAMED}if name == \"\" {{\nexpect(false, \"never runs\");\n}}"), 2);
-    assert_eq!((idle.list_steps_without_effect()[0].place.line, idle.has_passed()), (4, false));
-    let sometimes = searched(&format!("{NAMED}if name != {name:?} {{\nexpect(name != \"\", \"a name\");\n}}"), 4);
+    let check = "|| expect(nodes().len() == 1, \"a node\")); run_for(\"2s\");";
+    let idle = searched(&format!("{NAMED}at(\"1m\", {check}"), 2);
+    assert_eq!((idle.list_steps_without_effect()[0].place.line, idle.has_passed()), (3, false));
+    let sometimes = searched(&format!("{NAMED}at(if name == {name:?} {{ \"1m\" }} else {{ \"+1s\" }}, {check}"), 4);
     assert!(sometimes.has_passed(), "{sometimes:?}");
 }
 

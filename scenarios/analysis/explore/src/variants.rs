@@ -459,7 +459,7 @@ mod tests {
 
     #[test]
     fn what_breaks_nothing_or_never_runs_stays() {
-        let steps = r#"run_for("3s"); private_registry("a", "b", "c"); kubectl("run x --image=nginx");
+        let steps = r#"run_for("3s"); private_registry("ghcr.io", "b", "c"); kubectl("run x --image=nginx");
             kubectl("delete pod x --dry-run=client"); load(#{ rate: 1 }).end(); if false { crash("etcd-0"); }"#;
         let source = run(&format!("cluster(#{{ nodes: 1 }}); {steps}"));
         assert_eq!(source.fault_count, 0);
