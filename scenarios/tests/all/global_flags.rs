@@ -4,11 +4,17 @@ use wavetank_engine::kernel::Seed;
 
 use crate::folder::Folder;
 
+/// The context gets a name without `@`, which a snapshot masks in `set image` like the digest of an image.
+const SETUP: &str = r#"cluster(#{ nodes: 2 });
+kubectl("config rename-context kubernetes-admin@kubernetes lab");
+kubectl("create namespace shop");
+"#;
+
 /// The spellings of each flag.
 const FLAGS: [&[&str]; 4] = [
     &["--namespace=shop", "--namespace shop", "-n shop", "-nshop", "-n=shop"],
     &["--request-timeout=30s", "--request-timeout 30s"],
-    &["--context=kubernetes-admin@kubernetes", "--context kubernetes-admin@kubernetes"],
+    &["--context=lab", "--context lab"],
     &["--cache-dir=drain", "--cache-dir drain"],
 ];
 
@@ -51,7 +57,7 @@ fn add_flags(seed: Option<u64>) -> Vec<String> {
 
 fn write_script(folder: &Folder, lines: &[String]) {
     let steps = String::from_iter(lines.iter().map(|line| format!("kubectl(\"{line}\"); run_for(\"15s\");\n")));
-    folder.write("x.rhai", &format!("cluster(#{{ nodes: 2 }}); kubectl(\"create namespace shop\");\n{steps}"));
+    folder.write("x.rhai", &format!("{SETUP}{steps}"));
 }
 
 fn run(seed: Option<u64>) -> Results {
