@@ -132,7 +132,7 @@ fn the_bytes_are_those_of_every_other_machine() {
 }
 
 const SNAPSHOT: [(&str, u64); 9] = [
-    ("timeline", 12_135_813_632_029_924_325),
+    ("timeline", 18_170_814_275_554_322_615),
     ("cascade", 3_579_396_752_470_697_544),
     ("waterfall", 9_963_118_039_396_676_997),
     ("pods", 13_015_308_462_903_409_274),

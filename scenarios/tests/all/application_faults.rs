@@ -63,7 +63,7 @@ fn a_fault_reaches_later_pods_and_programs() {
         expect_eq(status.call(), "200");
 
         crash("deployment/db");
-        heal();
+        heal(); // may have no effect
         kubectl("scale deployment db --replicas=5");
         run_for("1m");
         expect_eq(pods("deployment/db").filter(|pod| pod.ready).len(), 0, "the new pod is down too");
@@ -95,7 +95,7 @@ fn during_takes_back_a_demand_and_a_failing_probe() {
         during("1s", || demand("1 of pod/web", #{ memory_per_pod: "20Mi" }));
         run_for("1m");
         expect_match("pod/web", "status: { containerStatuses: [{ ready: true, lastState: { terminated: { reason: OOMKilled } } }] }");
-        expect(kubectl("top pods").code != 0, "there still is no metrics server");"#;
+        expect(kubectl("top pods").stderr.contains("Metrics API"), "there still is no metrics server");"#;
     Folder::new("application-undone").script(steps).ends(0).says("3 held");
 }
 
@@ -115,7 +115,7 @@ fn a_fault_is_in_the_account_the_snapshot_and_the_figure() {
 
 #[test]
 fn a_fault_without_an_effect_is_reported() {
-    let idle = play("idle", r#"crash("app=bd"); partition("app=db", "app=cache"); run_for("5s");"#).ends(0);
+    let idle = play("idle", r#"crash("app=bd"); partition("app=db", "app=cache"); run_for("5s");"#).ends(1);
     idle.prints_error("`pods of app=bd down` met no pod").prints_error("cut off from app=cache` met no request");
 }
 
@@ -149,7 +149,8 @@ fn mistakes_are_named_at_once() {
 fn each_line_of_the_table_of_experiments_runs() {
     let table = GUIDE.split_once("| Chaos Mesh |").unwrap().1.split_once("\n\n").unwrap().0;
     let calls: Vec<&str> = table.lines().skip(2).map(|row| row.rsplit('`').nth(1).unwrap()).collect();
-    let step = |call: &&str| format!(r#"{call}; run_for("3s");"#);
+    // An earlier fault may leave no request for the next.
+    let step = |call: &&str| format!("{call}; run_for(\"3s\"); // may have no effect\n");
     assert_eq!(calls.len(), 17);
     for (number, calls) in calls.chunks(3).enumerate() {
         assert_eq!(
@@ -179,6 +180,6 @@ fn a_new_project_has_the_definitions_for_editors() {
     assert!(definitions.contains("\nfn fail_requests(pods: ?, share: ?, status: int) -> Fault;\n"));
     assert!(definitions.contains("/// Makes [pods]") && definitions.contains("\nfn end(fault: ?) -> ();\n"));
 
-    folder.write("a.rhai", "cluster();");
+    folder.write("a.rhai", "cluster(); expect_eq(nodes().len(), 3);");
     folder.run("test . --update").ends(0).says("1 passed");
 }

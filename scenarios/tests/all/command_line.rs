@@ -253,7 +253,7 @@ fn ctrl_c_keeps_the_files_of_the_run_so_far() {
 fn ctrl_c_ends_tests_and_books_with_what_is_done() {
     use std::io::{BufRead, BufReader};
     let folder = Folder::new("interrupted-folder");
-    folder.write("a.rhai", "print(1);\n");
+    folder.write("a.rhai", "snapshot(\"n\", 1);\n");
     folder.write("b.rhai", "loop {}\n");
     folder.write("c.rhai", "print(3);\n");
     folder.run("book a.rhai c.rhai --out site").ends(0);
@@ -489,8 +489,8 @@ fn test_replaces_snapshots_of_the_first_version_and_no_other_files() {
 #[test]
 fn test_finds_scripts_below_folders_and_says_what_it_does_not_find() {
     let folder = Folder::new("find");
-    folder.write("a.rhai", "cluster(#{ nodes: 1 });\n");
-    folder.write("deep/b.rhai", "cluster(#{ nodes: 1 });\n");
+    folder.write("a.rhai", "snapshot(\"n\", 1);\n");
+    folder.write("deep/b.rhai", "snapshot(\"n\", 2);\n");
     folder.write("deep/lib/steps.rhai", "this is a module, not a script");
     folder.write("gone.trace", "");
     let found = folder.run("test . --update").ends(1).says("2 passed, 1 failed");

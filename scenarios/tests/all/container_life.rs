@@ -7,7 +7,7 @@ use crate::folder::Folder;
 /// Functions of the scripts below.
 const PRELUDE: &str = r#"
 fn field(path) { kubectl(`get pod app -o jsonpath='{.status.${path}}'`).stdout }
-fn shows(path, value) { expect(field(path) == value, `${path} is ${value}`) }
+fn shows(path, value) { expect(field(path) == value, `${path} is ${value}`) } // may have no effect
 fn new_kubelet() { crash("kubelet/worker-1"); run_for("2s"); restart("kubelet/worker-1"); run_for("20s"); }
 cluster(#{ nodes: 1, kubelet: #{ max_container_restart_period: "90s" } });
 kubectl("label node worker-1 tier=gold");

@@ -14,7 +14,6 @@ fn console(session: &str) -> String {
 fn students_get_one_mark_for_a_block_and_the_author_gets_the_details() {
     let sections = [
         ("Fine", "kubectl run web --image=shop/web:1"),
-        ("Other tools", "helm install a ./chart\nhelm list"),
         ("Wrong", "kubectl get pod none\nkubectl get pod other\nhelm list"),
         ("In a pipe", "kubectl get pod none | head -1"),
         ("Another program in a pipe", "cat none.txt | wc -l"),
@@ -22,6 +21,7 @@ fn students_get_one_mark_for_a_block_and_the_author_gets_the_details() {
         ("In the background", "kubectl port-forward svc/none 8080:80 &"),
         ("In a loop", "until kubectl get pod none; do sleep 60; done"),
         ("A list", "kubectl create namespace shop && helm list"),
+        ("Other tools", "helm install a ./chart\nhelm list"),
     ];
     let folder = course("", &sections);
     folder.run("book").ends(0);
@@ -32,7 +32,7 @@ fn students_get_one_mark_for_a_block_and_the_author_gets_the_details() {
         marks.filter_map(|mark| Some(mark.split_once("<summary>")?.1.split_once('<')?.0.to_owned())).collect()
     };
     let marks = Vec::from_iter(site.split("<h2 ").skip(1).map(|section| list_marks(section).join(" ")));
-    assert_eq!(marks, ["", "Not run", "Failed", "Failed", "Failed", "Failed", "Failed", "Failed", "Not run"]);
+    assert_eq!(marks, ["", "Failed", "Failed", "Failed", "Failed", "Failed", "Failed", "Not run", "Not run"]);
     assert!(site.contains("namespace/shop created"), "{site}");
     assert!(!site.contains("not simulated") && !site.contains("a.md:") && !site.contains("assumed"), "{site}");
 

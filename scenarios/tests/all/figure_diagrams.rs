@@ -76,7 +76,7 @@ fn a_built_in_refusal_is_drawn_at_its_stage_and_rbac_comes_before_admission() {
     let script = r#"cluster(#{ nodes: 1 });
         kubectl("create quota none --hard=secrets=0"); kubectl("create configmap twice"); run_for("5s"); mark("go");
         expect(kubectl("create secret generic full").code == 1, "quota");
-        expect(kubectl("create configmap lost -n nowhere").code == 1, "namespace");
+        expect(kubectl("create configmap lost -n nowhere").code == 1, "namespace"); // may have no effect
         expect(kubectl("create configmap twice").code == 1, "exists");
         expect(kubectl("create configmap alien --as=guest").code == 1, "rbac");
         kubectl("create configmap trial --dry-run=server");"#;

@@ -6,8 +6,8 @@ use crate::folder::Folder;
 const PRELUDE: &str = r#"
 fn node(line) { node(line, "") }
 fn node(line, input) { kubectl(`--as=system:node:worker-1 --as-group=system:nodes ${line}`, input) }
-fn works(result) { expect(result.code == 0, `it works ${result.stderr}`); }
-fn fails(result, why) { expect(result.stderr.contains(why), why); }
+fn works(result) { expect(result.code == 0, `it works ${result.stderr}`); } // may have no effect
+fn fails(result, why) { expect(result.stderr.contains(why), why); } // may have no effect
 cluster(#{ nodes: 2 });
 kubectl("create secret generic used");
 kubectl("create configmap used");

@@ -48,7 +48,7 @@ fn a_registry_that_fails_during_a_pull() {
         registry_slow("100 kB/s");
         kubectl("run web --image=nginx:1.27");
         run_for("5s");
-        registry_down("CHOICE");
+        registry_down("CHOICE"); // may have no effect
         run_for("1s");
     "#;
     assert_assumed_only_with("running-pull", script, ["docker.io", "ghcr.io"]);

@@ -42,7 +42,7 @@ fn the_generated_files_are_up_to_date() {
 #[test]
 fn flags_win_over_a_script_and_a_script_over_the_file() {
     let folder = project();
-    folder.write("tests/b.rhai", "cluster(#{ seed: 8 });");
+    folder.write("tests/b.rhai", "cluster(#{ seed: 8 }); snapshot(\"nodes\", nodes().len());");
     for (name, flags, seed) in [("a", "", 7), ("b", "", 8), ("b", "--seed 9", 9)] {
         let snapshot = format!("tests/{name}.snapshot");
         let _ = std::fs::remove_file(folder.0.join(&snapshot));

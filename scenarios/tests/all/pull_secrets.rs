@@ -20,7 +20,7 @@ fn an_entry_is_read_as_go_reads_it() {
         folder.write("config.json", &format!(r#"{{"auths": {{"docker.io": {entry}}}}}"#));
         let run = folder.script(
             r#"cluster(#{ nodes: 1 });
-            private_registry("docker.io", "ann", "secret");
+            private_registry("docker.io", "ann", "secret"); // may have no effect
             kubectl("create secret docker-registry login --from-file=.dockerconfigjson=config.json");
             apply(`{apiVersion: v1, kind: Pod, metadata: {name: web},
                 spec: {imagePullSecrets: [{name: login}], containers: [{name: c, image: "nginx:1.27"}]}}`);

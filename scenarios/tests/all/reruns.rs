@@ -256,6 +256,8 @@ fn count_lost(folder: &Folder, lines: &[&str], deleted: &[usize]) -> u64 {
     let kept = (0..lines.len()).filter(|index| !deleted.contains(index)).map(|index| lines[index]);
     let script =
         format!("{SHOP}{}\nrun_for(\"30s\"); print(`lost ${{users.lost}};`);", Vec::from_iter(kept).join("\n"));
+    // One step may leave nothing for another to do.
+    let script = script.replace(";\n", "; // may have no effect\n");
     folder.write("deleted.rhai", &script);
     let printed = folder.run("run deleted.rhai --format transcript").ends(0).stdout;
     printed.split_once("lost ").unwrap().1.split_once(';').unwrap().0.parse().unwrap()

@@ -32,7 +32,7 @@ const RUNS: &[(&str, &str)] = &[
     ),
     (
         "a wait beside faults that do not cause it",
-        r#"crash("kube-scheduler"); registry_down(); clock_skew("kubelet/worker-1", "+1s");
+        r#"crash("kube-scheduler"); registry_down(); clock_skew("kubelet/worker-1", "+1s"); // may have no effect
         kubectl("scale deployment web --replicas=5"); run_for("30s");"#,
     ),
     (

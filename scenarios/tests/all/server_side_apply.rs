@@ -115,11 +115,11 @@ fn a_scale_that_changes_nothing_makes_the_next_patch_a_write() {
         kubectl("create deployment web --image=nginx:1.27");
         run_for("1m");
         let patch = `patch deployment web -p '{"spec": {"replicas": 1}}'`;
-        expect(kubectl(patch).stdout.contains("no change"), "the patch changes nothing");
-        kubectl("scale deployment web --replicas=1");
+        expect(kubectl(patch).stdout.contains("no change"), "the patch changes nothing"); // may have no effect
+        kubectl("scale deployment web --replicas=1"); // may have no effect
         run_for("1m");
         expect(!kubectl(patch).stdout.contains("no change"), "it drops the second entry of the creator");
-        expect(kubectl(patch).stdout.contains("no change"), "but only once");
+        expect(kubectl(patch).stdout.contains("no change"), "but only once"); // may have no effect
     "#;
     Folder::new("same-scale").script(script).ends(0);
 }

@@ -73,10 +73,10 @@ fn tokens_are_masked() {
 
     $ kubectl run client --image=busybox:1.36 -- sleep 1000
       pod/client created
-    => pod/client: available
-
     $ kubectl create token default
       …
+    => pod/client: available
+
     $ kubectl exec client -- cat /var/run/secrets/kubernetes.io/serviceaccount/token
       …
     $ kubectl apply -f - <<EOF

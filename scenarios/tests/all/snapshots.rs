@@ -250,7 +250,7 @@ ConfigMap default/a: created
 
 #[test]
 fn a_file_that_cannot_be_read_says_why() {
-    let folder = kept("", "");
+    let folder = kept("snapshot(\"n\", 1);", "");
     for (text, why) in [("6\n", "has version 6"), ("3\n\n$ ls\n<<<<<<< HEAD\n", "line 4 is no part of a snapshot")] {
         folder.write("t.snapshot", &format!("wavetank snapshot {text}"));
         folder.run("test t.rhai").ends(2).says(why);
@@ -264,7 +264,7 @@ fn trouble_that_another_placement_excuses_is_named() {
         kubectl("create deployment web --image=nginx:1.27");
         run_for("15s");
         for node in nodes() {
-            if (node.name == pods()[0].node) == setting("hit", false) { crash(`node/${node.name}`); }
+            if (node.name == pods()[0].node) == setting("hit", false) { crash(`node/${node.name}`); } // may have no effect
         }
     "#;
     let passed = kept(script, "").run("test t.rhai --set hit=true").ends(0);

@@ -218,7 +218,7 @@ fn a_number_alone_is_a_count_of_seeds_only_in_check_and_test() {
     }
 
     folder.write("wavetank.toml", "[test]\nseeds = \"3\"\n");
-    folder.write("small.rhai", "cluster(#{ nodes: 1 });");
+    folder.write("small.rhai", "cluster(#{ nodes: 1 }); expect_eq(nodes().len(), 1);");
     folder.run("test small.rhai --update").ends(0);
     folder.run("test small.rhai").ends(0).says("3 seeds");
     folder.run("test small.rhai --seeds 2").ends(0).says("2 seeds");

@@ -150,6 +150,8 @@ fn play(name: &str, seed: u64, replicas: u64, preparation: &str, action: &str) -
         kubectl("create deployment web --image=nginx:1.26 --replicas={replicas}");
         kubectl("expose deployment web --port=80"); run_for("20s"); {preparation} mark("go"); {action}"#
     );
+    // A random scale may keep the number, and a random node may be empty.
+    let script = String::from_iter(script.lines().map(|line| format!("{line} // may have no effect\n")));
     folder.write("x.rhai", &script);
     let run = folder.run("run -q x.rhai --format trace,csv --out run").ends(0);
     let (_, ending) = run.stdout.split_once("what happened").unwrap();

@@ -6,7 +6,7 @@ use regex::Regex;
 
 use crate::folder::{Folder, Outcome};
 
-const PASSES: &str = "print(1);";
+const PASSES: &str = "snapshot(\"n\", 1);";
 const FAILS: &str = "cluster(#{ nodes: 1 });\nexpect(false, \"it holds\");\n";
 const ENDLESS: &str = "--limit operations=1000000000000";
 

@@ -11,7 +11,7 @@ const PRELUDE: &str = r#"
 fn act(line) { expect(kubectl(line).code == 0, line); }
 fn request(size) { kubectl(`patch pvc data-db-0 -p '{"spec":{"resources":{"requests":{"storage":"${size}"}}}}'`) }
 fn grow(size) { expect(request(size).code == 0, `the claim may request ${size}`); }
-fn shows(line, part) { expect(kubectl(line).stdout.contains(part), `${line} shows ${part}`); }
+fn shows(line, part) { expect(kubectl(line).stdout.contains(part), `${line} shows ${part}`); } // may have no effect
 fn field(what, path) { kubectl(`get ${what} -o 'jsonpath={${path}}'`).stdout }
 fn has_state(volume, claim, step, conditions) {
     let found = [field("pv", ".items[0].spec.capacity.storage")];

@@ -13,9 +13,9 @@ fn act(line) {
     expect(kubectl(line).code == 0, line);
     run_for("30s");
 }
-fn shows(line, part) { expect(kubectl(line).stdout.contains(part), `${line} shows ${part}`); }
+fn shows(line, part) { expect(kubectl(line).stdout.contains(part), `${line} shows ${part}`); } // may have no effect
 fn has(number, what) {
-    expect(kubectl(`get ${what} -o name`).stdout.split("/").len() == number + 1, `${number} of ${what}`);
+    expect(kubectl(`get ${what} -o name`).stdout.split("/").len() == number + 1, `${number} of ${what}`); // may have no effect
 }
 fn running(number) { has(number, "pods --field-selector=status.phase=Running"); }
 "#;

@@ -151,6 +151,9 @@ impl CommandReport {
         self.has_accepted_write = true;
         let version = body["metadata"]["resourceVersion"].as_str();
         if !removes_object(call) && version.is_some_and(|version| self.read_versions.contains(version)) {
+            // Without its last finalizer an object goes, and the answer has the version that it had.
+            let metadata = &body["metadata"];
+            self.has_changed_object |= metadata["deletionTimestamp"].is_string() && metadata["finalizers"].is_null();
             return;
         }
         // A scale to the same number gets a new version too, because it changes the managers. A Scale omits a zero.

@@ -42,8 +42,11 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
     // The failure of a run that has stopped, or has missed an expectation, names its own mistakes.
     if !mistakes.is_empty() && (trial.outcome.result.is_ok() || trial.change.is_some()) {
         seeds = Seeds { passed: Vec::new(), failed: test.seeds.clone() };
-        trial.outcome.result = Err(Failure::of_mistakes(&mistakes));
         trial.change = None;
+        match &mut trial.outcome.result {
+            Ok(_) => trial.outcome.result = Err(Failure::of_mistakes(&mistakes)),
+            Err(difference) => difference.append(&Failure::of_mistakes(&mistakes).text),
+        }
     }
     if let Err(failure) = &mut trial.outcome.result {
         let verdict = verdict(&seeds);

@@ -117,18 +117,38 @@ impl Check<'_> {
             // With several seeds, a step needs an effect with only one of them.
             let is_certain = |mistake: &Mistake| self.test.seeds.is_empty() || mistake.kind != MistakeKind::NoEffect;
             if mistakes.iter().any(is_certain) {
-                return self.fail(run, Failure::of_mistakes(&mistakes));
+                return self.fail_for_mistakes(run, stored, &mistakes);
             }
         }
         if self.script.is_page() { self.compare_page(run) } else { self.compare_snapshot(run, stored) }
     }
 
-    fn compare_snapshot(&mut self, mut run: Run, stored: Result<Option<Stored>, Failure>) -> Result<Verdict, Failure> {
+    /// A change of the manifests may be why a command fails or a step has no effect. The difference from the snapshot
+    /// then names the cause, and comes first.
+    fn fail_for_mistakes(
+        &mut self,
+        run: Run,
+        stored: Result<Option<Stored>, Failure>,
+        mistakes: &[Mistake],
+    ) -> Result<Verdict, Failure> {
+        let of_mistakes = Failure::of_mistakes(mistakes);
+        let Ok(Some(stored)) = stored else { return self.fail(run, of_mistakes) };
+        let (new, run) = self.take_snapshot(run)?;
+        let Some(difference) = stored.compare(&new, &run, &self.options) else { return self.fail(run, of_mistakes) };
+        let mut failure = Failure { place: of_mistakes.place, ..Failure::of_difference(&difference) };
+        failure.append(&of_mistakes.text);
+        self.fail(run, failure)
+    }
+
+    fn take_snapshot(&mut self, mut run: Run) -> Result<(Box<Snapshot>, Run), Failure> {
         // The cluster runs on for the snapshot, which is incomplete after a signal.
         run.session.iter_mut().for_each(|session| session.set_interrupt(self.options.interrupt.clone()));
         let new = Box::new(Snapshot::of(&mut run, &self.options));
-        let run = self.healthy(run)?;
+        Ok((new, self.healthy(run)?))
+    }
 
+    fn compare_snapshot(&mut self, run: Run, stored: Result<Option<Stored>, Failure>) -> Result<Verdict, Failure> {
+        let (new, run) = self.take_snapshot(run)?;
         if self.update {
             // An unreadable snapshot, for example after a merge conflict, is replaced.
             let is_current = stored.ok().flatten().is_some_and(|stored| stored.is_same_as(&new));

@@ -93,7 +93,7 @@ fn the_same_health_checks_fail_as_in_a_real_control_plane() {
 #[test]
 fn what_is_not_known_is_reported() {
     let folder = Folder::new("beneath-assumed");
-    let outcome = folder.script(include_str!("assumed.rhai")).ends(0);
+    let outcome = folder.script(include_str!("assumed.rhai")).ends(1);
     let assumed = outcome.stdout.lines().filter(|line| line.contains("wavetank: "));
     insta::assert_snapshot!(Vec::from_iter(assumed).join("\n") + "\n" + outcome.stderr.as_str());
 }

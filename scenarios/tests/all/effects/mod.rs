@@ -114,7 +114,9 @@ fn a_step_without_effect_fails_every_command() {
         "explore x.rhai --runs 2",
     ];
     for command in commands {
-        folder.run(command).ends(1).says(MISTAKE).says(MARK);
+        let outcome = folder.run(command).ends(1);
+        let printed = [outcome.stdout, outcome.stderr].concat();
+        assert!(printed.contains(MISTAKE) && printed.contains(MARK), "{command}: {printed}");
     }
     assert!(!folder.0.join("x.snapshot").exists());
 
@@ -128,7 +130,7 @@ fn a_step_without_effect_fails_every_command() {
 fn in_a_sweep_a_step_needs_an_effect_in_one_run_that_takes_it() {
     let folder = Folder::new("effects-sweep");
     let steps = "let app = setting(\"app\", \"web\");\ncrash(`app=${app}`);\n\
-        if app == \"db\" { hang(\"app=cache\"); }\nrun_for(\"5s\");";
+        if app == \"db\" { crash(\"tier=cache\"); }\nrun_for(\"5s\");";
     folder.write("x.rhai", &format!("{WEB}{steps}"));
 
     folder.run("sweep x.rhai --seed 1 --set app=web,shop --out fine").ends(0);

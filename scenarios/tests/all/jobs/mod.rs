@@ -187,7 +187,7 @@ fn jobs_outlast_an_outage_and_one_that_never_fits_is_reported() {
         let jobs = account().jobs;
         expect_eq([jobs.created, jobs.not_started, jobs.unfinished, jobs.last_end], [3, 1, 1, ()], "one job is left");
         expect(jobs.wait.p50 > 50, "the outage counts as a wait");"#;
-    let outcome = folder.script(script).ends(0).says("3 jobs within 30s; 1 line with `#` skipped");
+    let outcome = folder.script(script).ends(1).says("3 jobs within 30s; 1 line with `#` skipped");
     outcome.says("… 1 job has not ended").prints_error("no job has had a node for 15m");
 }
 

@@ -52,7 +52,8 @@ fn run_with_seed(run: &str, seed: u64) -> Result<Cluster, Error> {
             ("traffic", service) => cluster.traffic(service, 10)?,
             ("wait", seconds) => cluster.run_for(Duration::from_secs(seconds.parse().unwrap())),
             ("step", name) => cluster.step(name),
-            ("crash", target) => cluster.crash(target)?,
+            // With some seeds the node is empty, and the outcome must be the same.
+            ("crash", target) => drop(cluster.session().may_have_no_effect().crash(target, false)?),
             ("restart", target) => cluster.restart(target)?,
             ("partition", node) => cluster.partition(node, "kube-apiserver")?,
             ("heal", _) => cluster.heal(),

@@ -71,6 +71,8 @@ pub(crate) struct Effects {
     selections: BTreeMap<(String, usize), Vec<Selection>>,
     /// The lines whose expectations have run.
     pub checked_lines: BTreeSet<usize>,
+    /// The streams of requests that have stopped before the first fault or rollout, and so say nothing about it.
+    pub early_traffic: BTreeSet<usize>,
     pub freshness: Freshness,
     /// The calls of `snapshot_trace`, by their index in the outline.
     pub traces: Vec<(usize, Place)>,

@@ -13,7 +13,7 @@ use super::{Call, Chapter, Function, Group, Receiver, Returns};
 use crate::convert::to_json;
 use crate::errors::{Fallible, Problem};
 use crate::host::clusters::ClusterNumber;
-use crate::host::{Shared, borrow};
+use crate::host::{Host, Shared, borrow};
 use crate::outline::ActionKind;
 
 /// A stream of requests as a value of a script.
@@ -142,13 +142,15 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
 
 fn flow(host: &Shared, handle: TrafficHandle) -> Option<Flow> {
     let mut host = borrow(host);
+    note_read(&mut host, handle);
     host.note_read();
-    let flow = read_cluster(host.session.as_mut()?, handle).flows().into_iter().nth(handle.number)?;
-    // A stream that has stopped says nothing about a later fault.
-    if !flow.stopped {
+    read_cluster(host.session.as_mut()?, handle).flows().into_iter().nth(handle.number)
+}
+
+fn note_read(host: &mut Host, handle: TrafficHandle) {
+    if !host.effects.early_traffic.contains(&handle.number) {
         host.note_state_read();
     }
-    Some(flow)
 }
 
 /// Notes that the script has looked at a stream, and returns the cluster in which the stream has run.
@@ -203,6 +205,9 @@ pub(super) fn stop(call: &Call<'_>, handle: TrafficHandle) -> Fallible<Dynamic> 
     }
     session.stop_traffic(handle.number);
     let name = session.flows().get(handle.number).map(|flow| flow.spec.name.to_string()).unwrap_or_default();
+    if !host.is_disturbed() {
+        host.effects.early_traffic.insert(handle.number);
+    }
     host.say_action(ActionKind::EndOfTraffic, &format!("⇉ traffic {name} stops"))?;
     Ok(Dynamic::UNIT)
 }
@@ -213,9 +218,7 @@ fn traffic_report(call: &Call<'_>) -> Fallible<Dynamic> {
         return Err(call.wrong("traffic", "what traffic(…) returned", given).into());
     };
     let mut host = borrow(call.host);
-    if read_cluster(host.session()?, handle).flows().get(handle.number).is_some_and(|flow| !flow.stopped) {
-        host.note_state_read();
-    }
+    note_read(&mut host, handle);
     let session = read_cluster(host.session()?, handle);
     let zero = session.zero();
     let Some(flow) = session.flows().into_iter().nth(handle.number) else { return Ok(Dynamic::UNIT) };

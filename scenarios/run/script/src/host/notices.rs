@@ -178,7 +178,9 @@ impl Host {
 
     /// Whether the script has broken what a command with this error needs.
     pub(super) fn is_caused_by_fault(&mut self, stderr: &str) -> bool {
-        let broken = self.session.as_ref().is_some_and(|session| session.world().faults().next().is_some());
+        // A load may fill etcd, or slow it down.
+        let is_broken = |session: &Session| session.world().faults().next().is_some() || session.load(0).is_some();
+        let broken = self.session.as_ref().is_some_and(is_broken);
         // A lesson that deletes its cluster has cleaned up, and does not study an outage.
         let is_deleted = self.find_deleted_cluster().is_some();
         broken && failed::is_of_an_outage(stderr) && !is_deleted

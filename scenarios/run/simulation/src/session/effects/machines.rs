@@ -48,7 +48,8 @@ pub(super) fn judge(evidence: &Evidence<'_>, struck: &Struck, began: Nanos) -> O
 fn find_empty_nodes(evidence: &Evidence<'_>, struck: &Struck, began: Nanos) -> Option<Diagnostic> {
     let session = evidence.session;
     let is_worker = |part: &Fault| matches!(part, Fault::NoPower(node) if !is_control_plane(session, *node));
-    if !struck.parts.iter().all(is_worker) {
+    // For a verdict, an empty node is a result.
+    if session.is_followed() || !struck.parts.iter().all(is_worker) {
         return None;
     }
     let pods = evidence.read_pods();

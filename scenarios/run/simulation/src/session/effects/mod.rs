@@ -262,7 +262,8 @@ fn find_problem(evidence: &Evidence<'_>, entry: &Entry, others: Others) -> Optio
             Some(problem.with_hint("state it after the fault shows, or use `always` for what must stay true"))
         }
         Request::Guard(function) if !is_at_end => coverage::judge_watcher(session, &format!("`{function}`")),
-        Request::Removal { .. } if !others.has_removed_pod => {
+        // For a verdict, an empty node is a result.
+        Request::Removal { .. } if !others.has_removed_pod && !session.is_followed() => {
             let problem = Diagnostic::new("the drain evicted no pod");
             Some(problem.with_hint("look where the pods run with kubectl(\"get pods -A -o wide\")"))
         }
