@@ -55,7 +55,7 @@ pub enum What {
     /// A command was entered.
     Command {
         line: Arc<str>,
-        /// Not in trace files: whoever opens one describes the line again.
+        /// Not in trace files: the line is described again when a stored run is opened.
         command: Arc<Command>,
     },
     Exited {

@@ -7,7 +7,7 @@ use crate::running::Run;
 /// What a script is run for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// Somebody reads the transcript, which shows each failed command.
+    /// The user reads the transcript, which shows each failed command.
     Show,
     /// Only the result is read, as in `test`, `sweep` and `explore`.
     Test,

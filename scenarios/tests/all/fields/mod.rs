@@ -10,9 +10,9 @@ fn run(script: &str) -> Outcome {
 }
 
 #[test]
-fn a_correct_script_passes_without_a_warning() {
+fn a_correct_script_passes() {
     let outcome = run(include_str!("correct.rhai")).ends(0);
-    assert!(!outcome.stderr.contains("warning"), "{}", outcome.stderr);
+    assert_eq!(outcome.stderr, "");
 }
 
 #[test]
@@ -21,6 +21,6 @@ fn every_way_to_read_a_misspelt_field_is_reported() {
         .ends(1)
         .says("(deployment.status has no field `unavailableReplica`; did you mean `unavailableReplicas`?)")
         .says("(pod.spec.containers has no field `comand`; did you mean `command`?)");
-    let warnings = Vec::from_iter(outcome.stderr.lines().filter(|line| line.starts_with("warning")));
-    insta::assert_snapshot!(warnings.join("\n"));
+    let mistakes = Vec::from_iter(outcome.stderr.lines().filter(|line| line.starts_with("error: t.rhai")));
+    insta::assert_snapshot!(mistakes.join("\n"));
 }

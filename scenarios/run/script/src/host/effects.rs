@@ -54,7 +54,7 @@ impl Host {
         self.session.as_mut().is_some_and(|session| Record::of(session).find_first_disturbance().is_some())
     }
 
-    /// Notes that an expectation has held, and adds a mistake if it has checked the state from before a fault or rollout.
+    /// Notes that an expectation has held. It is a mistake to check the state from before a fault or rollout.
     pub fn note_check(&mut self, place: &Place, function: &str) {
         if !self.effects.freshness.has_only_early_reads() {
             self.effects.freshness.note_sighted_check();
@@ -76,7 +76,7 @@ impl Host {
         self.effects.add(place.clone(), problem.hint(hint));
     }
 
-    /// Adds the mistake of an action that the cluster has refused or blocked, unless a later verdict has it as a finding.
+    /// Adds the mistake of an action that the cluster has refused or blocked, unless a later verdict reports it.
     pub fn add_unless_reported(&mut self, place: Place, problem: Problem) {
         if !self.session.as_ref().is_some_and(Session::is_followed) {
             self.effects.add(place, problem);

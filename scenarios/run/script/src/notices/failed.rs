@@ -1,7 +1,7 @@
 //! Commands that failed unexpectedly.
 //!
-//! A failure is expected if the script checks the result (see `effects::results`), or if the script has broken something
-//! and the error is one of an unhealthy server. An unknown flag or a wrong name is an error even then.
+//! A failure is expected if the script checks the result (see `effects::results`), or if the script has broken
+//! something and the error is one of an unhealthy server. An unknown flag or a wrong name is an error even then.
 
 use simulation::commands::{self, Command};
 use simulation::session::{Exit, Nanos};

@@ -1,6 +1,6 @@
 //! What a reader's cluster has and the simulated one lacks, because a command such as `helm install` did not run.
 //!
-//! Nobody knows which objects are missing, so a later output that differs from the lesson's may be right or wrong. If
+//! The missing objects are not known, so a later output that differs from the lesson's may be right or wrong. If
 //! it lacks something after an installer, it is not compared. In the other doubtful cases the test reports it, and only
 //! `--update` holds back. So neither the author's output nor the failure of a test is lost without evidence.
 
@@ -91,7 +91,7 @@ struct Difference {
 }
 
 impl PageRun {
-    /// Leaves out the commands that have printed less than the lesson shows, such as a list without an installer's pods.
+    /// Leaves out the commands that have printed less than the lesson shows, such as a list without a chart's pods.
     pub(crate) fn leave_out_shortened(&mut self) {
         for Difference { number, gap, is_shorter, has_trouble, .. } in self.list_differences_behind_gaps() {
             if let Gap::Certain(program) = gap

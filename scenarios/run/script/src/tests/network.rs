@@ -50,7 +50,7 @@ fn sample(options) {
 #[track_caller]
 pub(super) fn holds(cluster: &str, text: &str) {
     let run = plain(&format!("cluster(#{{ {cluster} }});{WEB}{text}"));
-    assert_eq!((report(&run).as_str(), run.exit_code()), ("", 0), "{}", run.transcript.text());
+    assert_eq!((report(&run).as_str(), run.checks.failed.len()), ("", 0), "{}", run.transcript.text());
     assert_eq!(run.checks.passed as usize, text.matches("expect").count());
 }
 

@@ -26,7 +26,7 @@ const SHOP: &str = r#"cluster(#{ nodes: 2, etcd: 3, metrics_server: true });
 fn outcome(text: &str) -> (u64, String) {
     let run = plain(&format!("{SHOP}{text}"));
     let shown = run.transcript.text().to_owned();
-    assert_eq!(run.exit_code(), 0, "{text}\n{shown}");
+    assert!(run.reports.is_empty() && run.checks.failed.is_empty(), "{text}\n{shown}");
     (run.session.unwrap().statistics().fingerprint, shown)
 }
 
@@ -157,7 +157,7 @@ fn a_handle_ends_its_fault_as_the_repair_by_name_does() {
 /// The faults that are active after a script.
 fn active(text: &str) -> Vec<String> {
     let run = plain(&format!("cluster(#{{ nodes: 2, etcd: 3 }});\n{text}"));
-    assert_eq!(run.exit_code(), 0, "{text}\n{}", run.transcript.text());
+    assert!(run.reports.is_empty() && run.checks.failed.is_empty(), "{text}\n{}", run.transcript.text());
     assert_eq!(run.notices.skipped, [""; 0]);
     run.session.unwrap().world().faults().map(str::to_owned).collect()
 }

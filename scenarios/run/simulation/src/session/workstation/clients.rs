@@ -70,7 +70,7 @@ struct Uses {
     passed: usize,
     /// The command that it has started in a container.
     command: Option<CommandId>,
-    /// Whether the typed command has been told that kubectl has asked the cluster.
+    /// Whether the facts of the typed command already say that kubectl has asked the cluster.
     has_passed_cluster: bool,
 }
 

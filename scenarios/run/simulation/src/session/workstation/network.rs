@@ -167,7 +167,7 @@ impl Network<'_> {
         }
     }
 
-    /// A request to a local port. A kubectl that listens there has told the reader so, and therefore comes first.
+    /// A request to a local port. A kubectl that listens there has printed that it does, and therefore comes first.
     fn route_local(&mut self, id: u64, http: HttpRequest) -> Route {
         if let Some((process, listener)) = listener_at(self.processes, http.port) {
             return Route::Listener { process, listener, http };
