@@ -30,6 +30,7 @@ fn write_script(seed: u64) -> String {
             _ => format!(r#"crash("node/worker-{}");"#, tag - 26),
         };
         script += &format!(r#"mark("{label}"); {action} run_for("{}s");"#, 30 + pick(50));
+        script += " // may have no effect\n";
     }
     script
 }

@@ -67,7 +67,7 @@ impl Run {
                 mistakes.push(Mistake {
                     place: command.place.clone(),
                     message: command.describe(),
-                    hint: Some("if it is meant to fail, check the `code` of its result with `expect`".to_owned()),
+                    hint: Some("if it is meant to fail, check the `code` or `stderr` of its result".to_owned()),
                     kind: MistakeKind::FailedCommand,
                 });
             }

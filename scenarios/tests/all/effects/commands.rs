@@ -32,7 +32,7 @@ answer = kubectl("get nodes");
 expect(answer.code == 0, "the variable has another result by now");
 start("get pod fourth").wait();
 kubectl("apply -f typo.yaml");
-expect_eq(shell("kubectl get podz | wc -l").stdout.trim(), "0");
+expect_eq(shell("kubectl get podz | sed 's/a/b/;s/c/d/'").code, 0);
 shell("kubectl get nodes | grep NotReady");
 "#;
 
@@ -69,6 +69,7 @@ fn a_stored_output_does_not_reveal_a_secret() {
         kubectl("apply -f db.yaml");
         kubectl("create secret generic known --from-literal=word=in-the-script");
         kubectl("get secret shop -o jsonpath={.data}");
+        shell("cat db.yaml; echo; kubectl get namespace default");
         for name in ["shop", "known"] { shell(`kubectl get secret ${name} -o jsonpath={.data.*} | base64 -d`); }"#;
     folder.write("x.rhai", script);
     folder.run("test x.rhai --update").ends(0);

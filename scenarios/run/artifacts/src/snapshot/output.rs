@@ -39,11 +39,12 @@ static LOG_HEADER: LazyLock<Regex> =
 
 /// The lines to keep of the output of `command`, with marks around their generated values.
 pub(super) fn mark(command: &str, meaning: &Meaning, output: &str, masks: &Masks<'_>) -> Vec<String> {
+    let is_table = meaning.prints_table() && !script::words::has_shell_syntax(command);
     let mut lines = Vec::new();
     for line in mark_recorded(command, meaning, output, masks) {
         let line = mark_groups(&LOG_HEADER, &line, &|_| false);
         // These have only names, and a Secret's user name is often that of a workload too.
-        let has_only_names = meaning.prints_table() || meaning.confirms && confirmed(&line).is_some();
+        let has_only_names = is_table || meaning.confirms && confirmed(&line).is_some();
         lines.push(if has_only_names { line } else { masks.hide_secrets(&line) });
     }
     lines

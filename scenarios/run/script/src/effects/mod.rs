@@ -60,8 +60,8 @@ pub(crate) struct Effects {
     /// The lines on which a command has changed something.
     successes: BTreeSet<(String, usize)>,
     pub results: Results,
-    /// The failed commands whose results the script may still check.
-    pub failures: Vec<(ResultId, FailedCommand)>,
+    /// The failed commands whose results the script may still check, each with what it must read.
+    pub failures: Vec<(ResultId, ResultUse, FailedCommand)>,
     /// The lines that have called a function of wavetank.
     pub reached: Lines,
     pub trial: Option<RunningTrial>,

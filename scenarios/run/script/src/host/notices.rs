@@ -95,7 +95,8 @@ impl Host {
         place: Place,
         result: Option<ResultId>,
     ) -> Fallible<()> {
-        let Some(process) = process else { return self.report_failure("", command, exit, place, result) };
+        let by_code = result.map(|result| (result, ResultUse::Code));
+        let Some(process) = process else { return self.report_failure("", command, exit, place, by_code) };
         if let Some(namespace) = failed::empty_namespace(&exit.stderr) {
             self.check_namespace(namespace, &self.in_source(place.clone()))?;
         }
@@ -104,33 +105,35 @@ impl Host {
         if result.is_some() && failed::has_matched_nothing(command, exit) {
             return Ok(());
         }
-        let hidden = self.find_hidden_failure(process, command, exit);
-        self.report_failure(&prefix, command, hidden.as_ref().unwrap_or(exit), place, result)
+        // The `code` of a pipe is that of its last program.
+        let by_error = result.map(|result| (result, ResultUse::Error));
+        match self.find_hidden_failure(process, command, exit) {
+            Some(hidden) => self.report_failure(&prefix, command, &hidden, place, by_error),
+            None => self.report_failure(&prefix, command, exit, place, by_code),
+        }
     }
 
     /// The failure of a kubectl whose exit code the shell has dropped, as in `kubectl get podz | wc -l`. A lesson shows
     /// such an error instead.
     fn find_hidden_failure(&self, process: ProcessId, command: &str, exit: &Exit) -> Option<Exit> {
-        // A list of commands may handle the failure, as with `||` or `if`.
-        let line = command.lines().next()?;
-        let is_list = line.contains("||") || line.contains(';') || command.contains('\n') && !line.contains("<<");
-        if self.page.is_some() || is_list || exit.code != 0 {
+        if self.page.is_some() || exit.code != 0 {
             return None;
         }
         // An error that was sent elsewhere is expected.
         let mut failures = self.processes.get(&process)?.facts.failures.iter();
         let shown = failures.find(|it| !it.message.trim().is_empty() && exit.stderr.contains(it.message.trim()))?;
-        Some(Exit { code: 1, stdout: String::new(), stderr: shown.message.clone() })
+        let hidden = Exit { code: 1, stdout: String::new(), stderr: shown.message.clone() };
+        (!::page::may_handle_failure(command)).then_some(hidden)
     }
 
-    /// Adds a notice about a command that has failed unexpectedly.
+    /// Adds a notice about a command that has failed unexpectedly. `check` is what the script must read to expect it.
     fn report_failure(
         &mut self,
         prefix: &str,
         command: &str,
         exit: &Exit,
         place: Place,
-        result: Option<ResultId>,
+        check: Option<(ResultId, ResultUse)>,
     ) -> Fallible<()> {
         if !failed::failed(command, exit) || self.is_caused_by_fault(&exit.stderr) {
             return Ok(());
@@ -139,8 +142,8 @@ impl Host {
         let message = failed::message(&exit.stderr);
         let place = self.in_source(place);
         let failure = FailedCommand { command: command.to_owned(), code, message, place, at: self.now(), times: 1 };
-        if let Some(result) = result {
-            self.effects.failures.push((result, failure));
+        if let Some((result, needed)) = check {
+            self.effects.failures.push((result, needed, failure));
             return Ok(());
         }
 
@@ -154,8 +157,8 @@ impl Host {
 
     /// Adds the failed commands whose results the script has kept and never checked, and removes the intended ones.
     pub fn conclude_failed_commands(&mut self) {
-        for (result, failure) in std::mem::take(&mut self.effects.failures) {
-            if self.effects.results.get(Some(result)) == ResultUse::Unchecked {
+        for (result, needed, failure) in std::mem::take(&mut self.effects.failures) {
+            if self.effects.results.get(Some(result)) < needed {
                 self.noticing.notices.add_failed(failure);
             }
         }
