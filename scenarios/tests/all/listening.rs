@@ -24,7 +24,7 @@ stop = "never"
 /// Samples the pod 2 s and 8 s after its start, and 2 s and 6 s after its deletion.
 const SCRIPT: &str = r#"
 fn sample() {
-    let users = traffic("service/web", #{ rps: 50, arrivals: "even" });
+    let users = traffic("service/web", #{ rps: 50, arrivals: "even" }); // may have no effect
     run_for("200ms");
     users.end();
     if users.lost == 0 { "ok" } else { "fails" }

@@ -27,7 +27,7 @@ starts = "4s"
 const PRELUDE: &str = r#"
 fn fetches(url) { kubectl(`exec client -- wget -qO- -T 1 ${url}`).code == 0 }
 fn send(service) {
-    let users = traffic(`service/${service}`, #{ rps: 20, arrivals: "even" });
+    let users = traffic(`service/${service}`, #{ rps: 20, arrivals: "even" }); // may have no effect
     run_for("500ms");
     users.end();
     users

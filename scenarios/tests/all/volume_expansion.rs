@@ -8,7 +8,7 @@ const DISK: &str = "ebs.csi.aws.com";
 
 /// Functions of the scripts below, about the claim `data-db-0`.
 const PRELUDE: &str = r#"
-fn act(line) { expect(kubectl(line).code == 0, line); }
+fn act(line) { expect(kubectl(line).code == 0, line); } // may have no effect
 fn request(size) { kubectl(`patch pvc data-db-0 -p '{"spec":{"resources":{"requests":{"storage":"${size}"}}}}'`) }
 fn grow(size) { expect(request(size).code == 0, `the claim may request ${size}`); }
 fn shows(line, part) { expect(kubectl(line).stdout.contains(part), `${line} shows ${part}`); } // may have no effect

@@ -443,7 +443,7 @@ mod tests {
             ("switch 1 { 1 => crash(\"etcd-0\"), _ => () }", "1 => { run_for("),
             ("fn kill(name) { crash(name); } kill(\"etcd-0\");", "|| kill(\"etcd-0\")"),
             ("fn outage() { run_for(\"1s\"); crash(\"etcd-0\"); } outage();", "|| crash(\"etcd-0\")"),
-            ("kubectl(\"get nodes\"); kubectl(\"-n default cordon worker-1\");", "s\"); kubectl(\"-n default"),
+            ("print(1); kubectl(\"-n default cordon worker-1\");", "s\"); kubectl(\"-n default"),
             ("print(1); shell(\"echo a | kubectl cordon worker-1\");", "s\"); shell("),
         ];
         for (fault, moved) in cases {

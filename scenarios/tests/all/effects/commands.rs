@@ -55,7 +55,7 @@ fn a_failed_command_that_nothing_checks_fails_all_but_run() {
     folder.run("run x.rhai --strict --format transcript").ends(0).says(COMMAND);
     folder.run("sweep x.rhai --seeds 1..2").ends(1).says("2 with a failed command").says(COMMAND);
     folder.run("sweep x.rhai --compare --set kubelet.maxPods=50,60").ends(1).prints_error(COMMAND);
-    folder.run("explore x.rhai --runs 2").ends(1).says(COMMAND);
+    folder.run("explore x.rhai --runs 2").ends(1).says("kubectl apply -f typo.yaml: exit code 1");
 }
 
 #[test]
