@@ -38,7 +38,7 @@ pub(crate) fn shorten_command(line: &str, command: &Command) -> String {
     if command.effect == Effect::Unknown {
         return Vec::from_iter(line.split_whitespace().take(3).take_while(|word| !word.starts_with('-'))).join(" ");
     }
-    // In a stored run, a part of a flag's value with blanks is read as an operand.
+    // In an older trace, a part of a flag's value with blanks is read as an operand.
     let is_name = |word: &&str| word.chars().all(|letter| letter.is_alphanumeric() || "./-_,".contains(letter));
     let operand = command.operands.first().map(String::as_str).filter(is_name).filter(|_| !command.has_unknown_flag);
     let name = format!("{} {}", command.program, command.name());

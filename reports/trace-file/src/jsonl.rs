@@ -16,6 +16,7 @@ use protocol::trace::note::{Change, ContainerNote, Passing, RequestDetails, Traf
 use protocol::trace::tracer::Record;
 use protocol::traffic::Loss;
 
+mod command;
 mod fault;
 mod header;
 mod json;
@@ -232,7 +233,7 @@ fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
             json.text("outcome", &call.outcome);
             json.value("took", call.took.as_nanos());
         }
-        What::Command { line, .. } => json.text("line", line),
+        What::Command { line, command } => command::write(line, command, json),
         What::Exited { code } => json.value("code", code),
         What::Mark { text } | What::Remark { text } | What::Input { text } => json.text("text", text),
         What::FaultBegan { fault } => fault::write(fault, json),

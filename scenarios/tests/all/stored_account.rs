@@ -8,6 +8,7 @@ use artifacts::stored::Stored;
 use figures::chart_request::{self, FigureRequest};
 use figures::film_request;
 use serde_json::json;
+use simulation::commands::Command;
 use simulation::session::{Overrides, Session};
 use wavetank_engine::Fault;
 use wavetank_engine::trace::What;
@@ -47,6 +48,26 @@ fn texts(folder: &Folder, kind: Option<Kind>, from: &str, to: &str) -> String {
     request.description.to = Some(to.into());
     let scene = request.figure(&open(folder), "a", &Theme::light()).unwrap().scene;
     scene.text_boxes().into_iter().map(|(text, _)| text).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn a_stored_command_keeps_its_arguments_with_blanks() {
+    let commands = r#"kubectl("--as 'Jo Doe' delete pod -l 'app in (a, b)'"); etcdctl("put /a 'b --help'");
+        kubectl("exec deploy/web -- sh -c 'echo a'");"#;
+    let mut read = Vec::new();
+    let stored = open(&run("", commands)).each_record(|record| {
+        if let What::Command { command, .. } = &record.note.what {
+            let Command { effect, operands, after_dash, .. } = &**command;
+            read.push(format!("{effect:?} {} {operands:?} {after_dash:?}", command.name()));
+        }
+    });
+    stored.unwrap();
+    let expected = [
+        r#"Changes delete ["pod"] []"#,
+        r#"Changes put ["/a", "b --help"] []"#,
+        r#"Enters exec ["deploy/web"] ["sh", "-c", "echo a"]"#,
+    ];
+    assert_eq!(read[2..], expected);
 }
 
 fn observed_and_derived(folder: &Folder) -> (Account, Account) {

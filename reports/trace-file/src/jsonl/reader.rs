@@ -15,6 +15,7 @@ use objects::definition::{Definition, Names};
 use objects::pod_terms::CpuMemory;
 use objects::{ConditionStatus, EventType, Key, Kind, Phase, Text};
 use protocol::client::Agent;
+use protocol::command::Command;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
@@ -150,8 +151,11 @@ impl Reader {
         let words = &self.words;
         Ok(match &*fields.what {
             "started" => What::Started,
-            // kubectl's parser is in a later package, so the caller describes the line.
-            "command" => What::Command { line: text(&fields.line), command: Default::default() },
+            "command" => {
+                // kubectl's parser is in a later package, so the caller describes the words, or else the line.
+                let command = fields.words.split_first().map(|(program, rest)| Command::unknown(program, rest));
+                What::Command { line: text(&fields.line), command: command.unwrap_or_default().into() }
+            }
             "exited" => What::Exited { code: fields.number(fields.code, "code")? },
             "mark" => What::Mark { text: text(&fields.text) },
             "remark" => What::Remark { text: text(&fields.text) },

@@ -317,7 +317,10 @@ fn next(what: &What) -> Option<What> {
     let subresource = Subresource::Status;
     let node: std::sync::Arc<str> = "worker-1".into();
     Some(match what {
-        What::Started => What::Command { line: "kubectl get pods".into(), command: Default::default() },
+        What::Started => {
+            let command = protocol::command::Command::unknown("helm", &["a b".to_owned()]);
+            What::Command { line: "helm 'a b'".into(), command: command.into() }
+        }
         What::Command { .. } => What::Exited { code: -1 },
         What::Exited { .. } => What::Mark { text: "now".into() },
         What::Mark { .. } => What::Remark { text: "so".into() },
@@ -464,6 +467,7 @@ fn explanation(node: &std::sync::Arc<str>) -> Explanation {
 fn without_optional_fields(what: &What) -> Option<What> {
     let none = || "".into();
     Some(match what.clone() {
+        What::Command { .. } => What::Command { line: "kubectl get pods".into(), command: Default::default() },
         What::FaultBegan { fault } => What::FaultBegan { fault: FaultNote::new(&fault.label, &[]).into() },
         What::Request { from, verb, .. } => What::Request { from, verb, subresource: Subresource::None },
         What::Reply { to, verb, steps, .. } => {

@@ -229,9 +229,7 @@ impl Stored {
                     }
                     last = Some(record.id.0);
                     self.complete_fault(&mut record);
-                    if let What::Command { line, .. } = &record.note.what {
-                        record.note.what = simulation::commands::read_record(line);
-                    }
+                    describe_command(&mut record);
                     take(&record);
                 }
                 Ok(None) => {}
@@ -247,6 +245,16 @@ impl Stored {
             }
             _ => Ok(()),
         }
+    }
+}
+
+/// Asks the parser of a command's program, which the reader of lines does not know.
+fn describe_command(record: &mut Record) {
+    let What::Command { line, command } = &mut record.note.what else { return };
+    if command.program.is_empty() {
+        record.note.what = simulation::commands::read_record(line);
+    } else {
+        *command = Arc::new(simulation::commands::describe(&command.program, &command.operands));
     }
 }
 

@@ -41,8 +41,8 @@ fn ask_parser(program: &str, arguments: &[String]) -> Command {
     }
 }
 
-/// The content of a command's record, from its line alone, which is all that a trace file has. The line has no quotes,
-/// so an argument with blanks is read as several.
+/// The content of a command's record, from its line alone. The line has no quotes, so an argument with blanks is read
+/// as several.
 pub fn read_record(line: &str) -> What {
     let mut command = describe_words(line);
     // A request of a real client, such as `operator: update pods web`. Only those that write are recorded.

@@ -28,6 +28,7 @@ pub struct Fields<'a> {
     pub object: Text<'a>,
     #[serde(borrow)]
     pub line: Text<'a>,
+    pub words: Vec<String>,
     #[serde(borrow)]
     pub text: Text<'a>,
     #[serde(borrow)]
