@@ -15,6 +15,7 @@ mod kubectl_answers;
 mod kubelet_timelines;
 mod lab_scripts;
 mod lessons;
+mod pictures;
 mod recorded_scenarios;
 mod reference;
 mod swarm;

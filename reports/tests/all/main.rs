@@ -2,5 +2,4 @@
 
 mod heatmap;
 mod lesson;
-mod pictures;
 mod series;

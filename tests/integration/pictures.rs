@@ -1,8 +1,8 @@
 //! Checks the pictures for slides and pages: letters are large enough, nothing overlaps, every kind has an alternative
 //! text, and the same run gives the same bytes.
 
-use kernel::{Duration, Instant};
-use trace_file::jsonl::{Found, Header, Reader};
+use artifacts::stored::Stored;
+use wavetank_engine::kernel::Duration;
 use wavetank_reports::canvas::{self, Area, Scene};
 use wavetank_reports::drawing::figure::{self, Description, Figure};
 use wavetank_reports::drawing::{ChartData, Look, Observer};
@@ -33,24 +33,23 @@ impl Run {
 
 /// A run of the lab's script about the scheduler, as stored by the first version.
 fn run() -> Run {
-    let stored = include_str!("../../../tests/snapshots/version-1/04-scheduler.trace");
-    let mut lines = stored[stored.find("{\"wavetank_trace\"").unwrap()..].lines().filter(|line| line.starts_with('{'));
-    let mut header = Header::parse(lines.next().unwrap()).unwrap();
-    let mut found = Found::default();
-    lines.clone().for_each(|line| header.learn(line, &mut found));
-    header.complete(found);
-    let setup = header.setup();
-    let zero = header.zero();
-    let end: Instant = zero + Duration::from_nanos(header.end.unwrap());
-    let mut reader = Reader::new(&setup, zero);
-    let mut facts = Facts::new(&setup, zero, end);
-    let mut log = Log::new(&setup, zero);
-    let mut observer = Observer::new(&setup, zero, end, &[]);
-    for record in lines.filter_map(|line| reader.record(line).unwrap()) {
-        facts.take(&record);
-        log.take(&record);
-        observer.take(&record);
-    }
+    let snapshot = include_str!("../snapshots/version-1/04-scheduler.trace");
+    let lines = snapshot.split_inclusive('\n').filter(|line| line.starts_with('{'));
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join(artifacts::TRACE), String::from_iter(lines)).unwrap();
+    let stored = Stored::find(Some(folder.path())).unwrap();
+
+    let (setup, zero) = (stored.setup(), stored.zero());
+    let end = zero + Duration::from_nanos(stored.header().end.unwrap());
+    let mut facts = Facts::new(setup, zero, end);
+    let mut log = Log::new(setup, zero);
+    let mut observer = Observer::new(setup, zero, end, &[]);
+    let read = stored.each_record(|record| {
+        facts.take(record);
+        log.take(record);
+        observer.take(record);
+    });
+    read.unwrap();
 
     let mut known = facts.finish();
     let lost = vec![("refused", 12), ("reset", 3)];
@@ -132,7 +131,7 @@ fn the_bytes_are_those_of_every_other_machine() {
 }
 
 const SNAPSHOT: [(&str, u64); 9] = [
-    ("timeline", 18_170_814_275_554_322_615),
+    ("timeline", 12_135_813_632_029_924_325),
     ("cascade", 3_579_396_752_470_697_544),
     ("waterfall", 9_963_118_039_396_676_997),
     ("pods", 13_015_308_462_903_409_274),
