@@ -611,6 +611,21 @@ expect(list("secrets").len() < 2, "no order is billed twice");
 }
 
 #[test]
+fn explore_and_sweep_suggest_a_command_that_fails_for_an_unchecked_command() {
+    let folder = Folder::new("explore-unchecked");
+    folder.write("wavetank.toml", "[test]\nseeds = 2\n");
+    let script = r#"cluster(#{ nodes: 1, seed: 8 }); kubectl("get pod gone"); expect_eq(nodes().len(), 1);"#;
+    folder.write("a.rhai", script);
+    for (command, suggested) in [
+        ("explore a.rhai --runs 1", "test out/a-explored/attempt-0.rhai --seed 8"),
+        ("sweep a.rhai --seeds 3..4", "test a.rhai --seed 3"),
+    ] {
+        folder.run(command).ends(1).says(&format!("wavetank {suggested}\n"));
+        folder.run(suggested).ends(1).says("kubectl get pod gone");
+    }
+}
+
+#[test]
 fn explore_says_what_it_cannot_explore() {
     let folder = Folder::with_lab("explore-mistakes");
     folder.write("page.md", "```sh\nkubectl get pods\n```\n");

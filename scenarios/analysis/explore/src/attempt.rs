@@ -32,6 +32,8 @@ pub(super) struct Attempt {
     pub reports: Vec<script::Report>,
     /// End of virtual time. [ns]
     pub end: u64,
+    /// The seed of the cluster, if the script has made one.
+    pub seed: Option<u64>,
     pub calls: CallRecord,
     pub steps: Steps,
     /// The numbers of the commands that failed. The commands that a wait repeats are not counted.
@@ -144,6 +146,7 @@ impl Attempt {
             results,
             reports: run.reports,
             end: session.map_or(0, Session::now),
+            seed: session.map(|session| session.world().setup().seed.0),
             calls: run.outline.calls,
             steps: run.steps,
             failed_commands,

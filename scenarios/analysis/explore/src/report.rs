@@ -35,14 +35,15 @@ pub fn text(search: &Search, findings: &[FailureReport], files: &AttemptFiles, f
         out += &format!("\n{}", one(finding, search.attempts, flags));
     }
 
-    for (what, incidents) in [("stopped the script", &search.stopped), ("failed", &search.failed_commands)] {
-        for Incident { message, place, attempts, first, .. } in incidents.iter().take(MAX_INCIDENTS) {
-            let all = counted(search.attempts, "attempt");
-            out += &format!("\n✗ {message}   {place}\n  {what} in {attempts} of {all}, first in attempt {first}\n");
-            if let Some(file) = files.get(first) {
-                out += &format!("  that attempt  wavetank run {}{flags}\n", file.to_text());
-            }
-        }
+    for incident in search.stopped.iter().take(MAX_INCIDENTS) {
+        let command = files.get(&incident.first).map(|file| format!("wavetank run {}{flags}", file.to_text()));
+        out += &describe_incident("stopped the script", incident, search.attempts, command);
+    }
+    for incident in search.failed_commands.iter().take(MAX_INCIDENTS) {
+        // `run` passes with a failed command. Without --seed, `test` would take the `seeds` of wavetank.toml.
+        let seed = incident.seed.map_or_else(String::new, |seed| format!(" --seed {seed}"));
+        let command = files.get(&incident.first).map(|file| format!("wavetank test {}{seed}{flags}", file.to_text()));
+        out += &describe_incident("failed", incident, search.attempts, command);
     }
     let without_effect = search.list_steps_without_effect();
     if !without_effect.is_empty() {
@@ -56,6 +57,14 @@ pub fn text(search: &Search, findings: &[FailureReport], files: &AttemptFiles, f
     }
     let gap = if out.lines().count() > 1 { "\n" } else { "" };
     format!("{out}{gap}{}, {} set aside\n", describe_moves(search), counted(search.count_set_aside(), "failure"))
+}
+
+/// `command` repeats the first attempt with the incident.
+fn describe_incident(what: &str, incident: &Incident, all: u64, command: Option<String>) -> String {
+    let Incident { message, place, attempts, first, .. } = incident;
+    let all = counted(all, "attempt");
+    let repeat = command.map_or_else(String::new, |command| format!("  that attempt  {command}\n"));
+    format!("\n✗ {message}   {place}\n  {what} in {attempts} of {all}, first in attempt {first}\n{repeat}")
 }
 
 fn summarise(search: &Search) -> String {

@@ -45,6 +45,8 @@ pub struct Incident {
     pub first: u64,
     /// The script of that attempt.
     pub texts: Texts,
+    /// The seed of its cluster.
+    pub seed: Option<u64>,
 }
 
 /// The result of a search. Its lists are in the order in which their entries were found.
@@ -257,10 +259,14 @@ impl Tried {
         let place = self.variant.original(source, place);
         match list.iter_mut().find(|known| known.place == place) {
             Some(known) => known.attempts += 1,
-            None => {
-                let texts = self.variant.texts.clone();
-                list.push(Incident { message: message.to_owned(), place, attempts: 1, first: self.number, texts });
-            }
+            None => list.push(Incident {
+                message: message.to_owned(),
+                place,
+                attempts: 1,
+                first: self.number,
+                texts: self.variant.texts.clone(),
+                seed: self.attempt.seed,
+            }),
         }
     }
 }

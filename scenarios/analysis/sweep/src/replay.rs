@@ -7,7 +7,16 @@ use super::header::Header;
 
 /// `wavetank run lab.rhai --seed 7 --set replicas=10`, to be pasted into a shell in the folder of the sweep.
 pub fn command(header: &Header, settings: &Settings, seed: u64) -> String {
-    let mut words = vec!["wavetank".to_owned(), "run".to_owned(), header.script.clone()];
+    write_command("run", header, settings, seed)
+}
+
+/// The same with `test`, which fails for an unchecked command as the sweep does. Only `run` has `--scheduler`.
+pub fn test_command(header: &Header, settings: &Settings, seed: u64) -> String {
+    write_command(if header.schedulers.is_empty() { "test" } else { "run" }, header, settings, seed)
+}
+
+fn write_command(verb: &str, header: &Header, settings: &Settings, seed: u64) -> String {
+    let mut words = vec!["wavetank".to_owned(), verb.to_owned(), header.script.clone()];
     words.extend(["--seed".to_owned(), seed.to_string()]);
     for (name, value) in settings {
         let path = header.schedulers.get(value).map(|file| file.path.clone());

@@ -1,4 +1,4 @@
-//! Writes the scripts of failing attempts, with the files that they read, so that `wavetank run` repeats them.
+//! Writes the scripts of failing attempts, with the files that they read, so that they can be repeated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

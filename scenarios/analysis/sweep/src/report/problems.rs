@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use super::Report;
 use super::text::value;
 use crate::analysis::Summary;
+use crate::record::Ending;
 use crate::{replay, seeds};
 use simulation::number::counted;
 
@@ -17,19 +18,33 @@ const PLACES: usize = 8;
 /// Numbers of configurations with the seeds of their runs.
 type Places = BTreeMap<usize, Vec<u64>>;
 
+/// Ordered with the worst first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Problem<'a> {
+    exit_code: Reverse<u8>,
+    heading: &'static str,
+    message: &'a str,
+    is_mistake: bool,
+}
+
 /// Each message once, the worst first, with the seeds and a command that repeats the first run.
 pub fn problems(report: &Report) -> String {
-    let mut found: BTreeMap<(Reverse<u8>, &str, &str), Places> = BTreeMap::new();
+    let mut found: BTreeMap<Problem<'_>, Places> = BTreeMap::new();
     for (number, configuration) in report.table.configurations.iter().enumerate() {
         for run in &configuration.runs {
             for message in run.end.messages() {
-                let places = found.entry((Reverse(run.end.exit_code()), run.end.describe(), message)).or_default();
-                places.entry(number).or_default().push(run.seed);
+                let problem = Problem {
+                    exit_code: Reverse(run.end.exit_code()),
+                    heading: run.end.describe(),
+                    message,
+                    is_mistake: matches!(run.end, Ending::Mistaken(_)),
+                };
+                found.entry(problem).or_default().entry(number).or_default().push(run.seed);
             }
         }
     }
     let mut out = String::new();
-    for ((_, heading, message), places) in found.iter().take(MESSAGES) {
+    for (Problem { heading, message, is_mistake, .. }, places) in found.iter().take(MESSAGES) {
         out += &format!("{heading}: {message}\n");
         for (number, seeds) in places.iter().take(PLACES) {
             let label = report.table.label(&report.table.configurations[*number]);
@@ -44,7 +59,8 @@ pub fn problems(report: &Report) -> String {
         }
         if let Some((number, seeds)) = places.first_key_value() {
             let settings = &report.table.configurations[*number].settings;
-            out += &format!("  {}\n", replay::command(&report.header, settings, seeds[0]));
+            let command = if *is_mistake { replay::test_command } else { replay::command };
+            out += &format!("  {}\n", command(&report.header, settings, seeds[0]));
         }
     }
     if found.len() > MESSAGES {
