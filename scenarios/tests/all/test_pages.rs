@@ -88,6 +88,7 @@ fn a_doubtful_difference_fails_the_test_and_is_not_overwritten() {
     for session in [
         "$ helm upgrade shop ./chart\n$ kubectl get namespace default -o name\nnamespace/other\n".to_owned(),
         format!("$ make deploy\n$ kubectl get pods\n{PODS}"),
+        format!("$ kubectl scale deployment <name> --replicas=1\n$ kubectl get pods\n{PODS}"),
     ] {
         folder.write("a.md", &console(&session));
         folder.run("test a.md").ends(1).says("the cause may be an earlier command that did not run");

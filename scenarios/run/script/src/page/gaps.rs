@@ -12,8 +12,6 @@ use simulation::commands::{self, Effect};
 use super::causes::{lacks_type, may_create};
 use super::{LeftOut, Outcome, PageRun};
 
-/// Words with which installers change a cluster without making objects.
-const REMOVING: [&str; 6] = ["delete", "disable", "reconcile", "reset", "rollback", "uninstall"];
 /// The exit code of a shell that has not found a program.
 const NOT_FOUND: i32 = 127;
 
@@ -147,8 +145,7 @@ pub(super) fn reads_unobserved(command: &Command, outcome: &Outcome) -> bool {
 }
 
 fn may_change_cluster(text: &str) -> bool {
-    let removes = text.split_whitespace().any(|word| REMOVING.contains(&word));
-    (removes || text.lines().any(may_create)) && !text.contains("--dry-run")
+    (has_call(text, is_write) || text.lines().any(may_create)) && !text.contains("--dry-run")
 }
 
 fn has_trouble(outcome: &Outcome) -> bool {
