@@ -10,16 +10,21 @@ const DEEPEST: usize = 16;
 /// Most expansions in a text given to the parser, which calls itself for each within another.
 const MAX_EXPANSIONS: usize = 60;
 
-/// Whether the shell may handle the failure of a command in this text: with `||`, or in a list such as that of `if`.
+/// Whether the shell looks at the exit code of a command in this text. After `;` or a line break it only goes on.
 pub fn may_handle_failure(text: &str) -> bool {
     if text.matches('$').count() > MAX_EXPANSIONS {
         return true;
     }
     let options = ParserOptions::default().tokenizer_options();
     let Ok(tokens) = uncached_tokenize_str(&format!("{}\n", text.trim_end()), &options) else { return true };
-    let ends_command =
-        |token: &&Token| matches!(token, Token::Operator(sign, _) if ["||", ";", "\n"].contains(&&**sign));
-    tokens.iter().filter(ends_command).count() > 1
+    tokens.iter().any(|token| match token {
+        Token::Operator(sign, _) => sign == "||",
+        // A loop tries again with `… && break`. A substitution is one word.
+        Token::Word(word, _) => {
+            matches!(word.as_str(), "!" | "break" | "if" | "until" | "while")
+                || ["$?", "PIPESTATUS", "||"].iter().any(|part| word.contains(part))
+        }
+    })
 }
 
 /// Finds the ends of commands with a parser of shell scripts. It reads a command again with each further line.

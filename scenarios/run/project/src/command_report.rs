@@ -45,6 +45,25 @@ pub struct CommandReport {
     /// The replicas of those objects, by UID.
     read_replicas: BTreeMap<String, u64>,
     has_removed_object: bool,
+    /// Whether a request has got no response, because of a refused or broken connection or a timeout.
+    has_lost_request: bool,
+    has_reached_container: bool,
+}
+
+/// Why kubectl or etcdctl has failed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FailureCause {
+    /// The command is wrong, or a healthy server has refused it.
+    #[default]
+    Command,
+    /// What kubectl has run in a container has failed.
+    Program,
+    /// A wait or a drain has given up.
+    Waiting,
+    /// A server is missing that is no part of the control plane, such as that of a webhook.
+    OtherServer,
+    /// The API server or etcd is down, slow or full.
+    ControlPlane,
 }
 
 /// A write that the API server has accepted.
@@ -89,6 +108,24 @@ impl CommandReport {
         self.errors.iter().any(|error| matches!(error, KubectlError::UnknownKind { .. }))
     }
 
+    /// Has a meaning only if the command has failed.
+    pub fn find_failure_cause(&self) -> FailureCause {
+        let has_given_up = |error: &KubectlError| match error {
+            KubectlError::Undrained(node) => node.errors.iter().all(|error| error.was_tried),
+            other => *other == KubectlError::TimedOut,
+        };
+        let own = if self.has_lost_request {
+            FailureCause::ControlPlane
+        } else if self.errors.iter().any(has_given_up) {
+            FailureCause::Waiting
+        } else if self.has_reached_container {
+            FailureCause::Program
+        } else {
+            FailureCause::Command
+        };
+        self.refusals.iter().map(find_refusal_cause).fold(own, FailureCause::max)
+    }
+
     /// The objects that it has named, and that the API server has not found.
     pub fn list_missing(&self) -> impl Iterator<Item = Target> {
         self.refusals.iter().filter(|refusal| refusal.status.is_not_found()).filter_map(|refusal| {
@@ -103,6 +140,7 @@ impl CommandReport {
             Answer::Ok { warnings, body, .. } => {
                 self.forget_earlier_refusal(call);
                 self.has_accepted_request = true;
+                self.has_reached_container |= matches!(call.subresource.as_deref(), Some("attach" | "exec" | "log"));
                 if is_write(call) {
                     self.note_write(call, body);
                 } else {
@@ -117,13 +155,19 @@ impl CommandReport {
             }
             Answer::Err { status, .. } => {
                 // Without a code it is no response, but the reason why there is no connection.
-                let Some(status) = Status::deserialize(status).ok().filter(|status| status.code != 0) else { return };
+                let Some(status) = Status::deserialize(status).ok().filter(|status| status.code != 0) else {
+                    self.has_lost_request = true;
+                    return;
+                };
                 // `delete` and `drain` ask for an object until it is gone.
                 if status.is_not_found() && call.verb == ApiVerb::Get && self.has_removed_object {
                     return;
                 }
                 self.forget_earlier_refusal(call);
                 self.refusals.push(refusal(call, status));
+            }
+            Answer::ConnectionRefused { .. } | Answer::Broken { .. } | Answer::Timeout { .. } => {
+                self.has_lost_request = true;
             }
             _ => {}
         }
@@ -194,6 +238,17 @@ impl CommandReport {
         if let Some(place) = self.refusals.iter().rposition(is_replaced) {
             self.refusals.remove(place);
         }
+    }
+}
+
+/// The API server passes an error of etcd on with the code 500 and no reason.
+fn find_refusal_cause(refusal: &Refusal) -> FailureCause {
+    match (refusal.status.code, refusal.status.reason.as_str()) {
+        (_, "InternalError" | "ServiceUnavailable") => FailureCause::OtherServer,
+        // A PodDisruptionBudget refuses an eviction with this code too.
+        (429, _) if refusal.resource == "pods/eviction" => FailureCause::Command,
+        (429 | 500 | 504, _) => FailureCause::ControlPlane,
+        _ => FailureCause::Command,
     }
 }
 

@@ -47,7 +47,7 @@ pub(super) fn of(value: &Dynamic) -> Value {
     value.to_string().into()
 }
 
-fn of_map(map: &Map) -> Value {
+pub(crate) fn of_map(map: &Map) -> Value {
     Value::Object(map.iter().map(|(name, field)| (name.to_string(), of(field))).collect())
 }
 

@@ -21,6 +21,16 @@ expect_eq(shell("kubectl get nodes | grep -c NotReady").stdout, "0\n");
 shell("kubectl get configmap once || kubectl create configmap once");
 expect(shell("kubectl get pod ninth 2>&1 | wc -l").stdout != "", "a redirected error");
 kubectl("delete pod eighth"); // may have no effect
+let key = "stderr";
+let tenth = find("tenth");
+expect(tenth[key].contains("NotFound"), "by a variable key");
+expect(find("eleventh")[key] != "", "the same without a variable");
+expect(find("twelfth").to_json().contains("NotFound"), "as JSON");
+expect(find("thirteenth").get("code") == 1, "with `get`");
+let lists = [[[]], [[]]];
+for index in 0..1 { lists[index][index].push(1); lists[index + 1][index].push(2); }
+expect_eq(lists, [[[1]], [[2]]], "an index copies no list");
+shell("if kubectl get pod none; then echo found; fi");
 "#;
 
 const UNCHECKED: &str = r#"cluster(#{ nodes: 1 });
@@ -56,6 +66,45 @@ fn a_failed_command_that_nothing_checks_fails_all_but_run() {
     folder.run("sweep x.rhai --seeds 1..2").ends(1).says("2 with a failed command").says(COMMAND);
     folder.run("sweep x.rhai --compare --set kubelet.maxPods=50,60").ends(1).prints_error(COMMAND);
     folder.run("explore x.rhai --runs 2").ends(1).says("kubectl apply -f typo.yaml: exit code 1");
+}
+
+/// The lines of the failed commands that nothing checks or excuses.
+fn list_failed_lines(script: &str) -> Vec<usize> {
+    let folder = Folder::outside_of_repositories();
+    folder.write("x.rhai", script);
+    let tested = folder.run("test x.rhai --update --json").ends(1).json();
+    let lines = tested["results"][0]["message"].as_str().unwrap().lines();
+    lines.filter_map(|line| line.strip_prefix("✗ x.rhai:")?.split_once(':')?.0.parse().ok()).collect()
+}
+
+#[test]
+fn neither_a_later_command_nor_an_unread_result_hides_a_failure() {
+    let script = r#"cluster(#{ nodes: 1 });
+        shell("kubectl apply -f typo.yaml; echo done");
+        shell("kubectl get podz\nkubectl get nodes");
+        let unread = shell("kubectl get nodes | grep -q NotReady");
+        for key in ["stdout"] { expect(kubectl("get pod none")[key] == "", "only the output"); }"#;
+    assert_eq!(list_failed_lines(script), [2, 3, 4, 5]);
+}
+
+#[test]
+fn a_load_excuses_only_the_troubles_of_the_control_plane() {
+    let script = r#"cluster(#{ nodes: 1 }); load(#{ rate: 1 }); run_for("5s");
+        etcdctl("compact 999999");
+        etcdctl("get / --endpoints=127.0.0.1:2 --command-timeout=1s");
+        shell("curl -sS localhost:30080");
+        kubectl("wait --for=delete node/worker-1 --timeout=1s");"#;
+    assert_eq!(list_failed_lines(script), [2, 3, 4, 5]);
+}
+
+#[test]
+fn a_fault_excuses_a_command_by_the_cause_of_its_failure() {
+    let script = r#"cluster(#{ nodes: 1, etcd: 1 }); crash("kube-scheduler");
+        kubectl("get configmap 'timed out'");
+        shell("kubectl wait --for=delete node/worker-1 --timeout=1s");
+        crash("kube-apiserver"); kubectl("get nodes"); shell("kubectl get nodes"); shell("kubectl get nodes | wc -l");
+        crash("etcd-0"); etcdctl("get /"); shell("etcdctl get /"); run_for("1s");"#;
+    assert_eq!(list_failed_lines(script), [2, 3]);
 }
 
 #[test]

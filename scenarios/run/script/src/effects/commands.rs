@@ -1,7 +1,7 @@
 //! Commands that have not done their job, although they do not count as failed.
 
 use simulation::commands::{Command, Effect};
-use simulation::session::{CommandReport, Exit};
+use simulation::session::{CommandReport, Exit, FailureCause};
 use simulation::target::Selection;
 
 use crate::errors::Problem;
@@ -57,8 +57,9 @@ impl Ended<'_> {
     /// Whether kubectl itself has objected to the command line. `auth can-i` says "no" for an unknown resource, too.
     pub fn is_mistyped(&self) -> bool {
         let report = self.report;
-        let has_sent_nothing =
-            !report.has_accepted_request && !report.lacks_kind() && !failed::is_of_an_outage(&self.exit.stderr);
+        let has_sent_nothing = !report.has_accepted_request
+            && !report.lacks_kind()
+            && report.find_failure_cause() == FailureCause::Command;
         self.has_failed() && report.refusals.is_empty() && (has_sent_nothing || self.command.verb == "auth")
     }
 

@@ -115,10 +115,10 @@ impl Effects {
         for Doubt { result, when, place, problem } in std::mem::take(&mut self.doubts) {
             let usage = self.results.get(result);
             let is_mistake = match when {
-                When::Unchecked => usage == ResultUse::Unchecked,
+                When::Unchecked => usage < ResultUse::Code,
                 // Of the commands of a loop, the first is named.
                 When::UncheckedAndAlwaysIdle => {
-                    usage == ResultUse::Unchecked && self.successes.insert((place.file.clone(), place.line))
+                    usage < ResultUse::Code && self.successes.insert((place.file.clone(), place.line))
                 }
                 When::ErrorUnread => usage != ResultUse::Error,
                 When::OnlyCodeRead => usage == ResultUse::Code,

@@ -1,7 +1,7 @@
 //! What a script has read of the results of its commands.
 //!
 //! A result is a plain map. Its `stderr` carries the number of the result in Rhai's tag, so the number follows the
-//! result through variables, lists and functions. `fields::rewrite` puts a hook before each read of `code` or `stderr`.
+//! result through variables, lists and functions. `fields::rewrite` puts a hook before each read of its fields.
 
 use rhai::{Dynamic, Map};
 
@@ -17,8 +17,9 @@ pub(crate) struct ResultId(usize);
 /// How closely the script has looked at a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ResultUse {
-    /// At most `stdout`, which does not tell a failure from an empty answer.
-    Unchecked,
+    Unread,
+    /// Only `stdout`, which does not tell a failure from an empty answer.
+    Output,
     Code,
     /// `stderr`, or the whole result.
     Error,
@@ -31,6 +32,7 @@ impl ResultUse {
     /// What it means to read this field of a result.
     pub fn of_field(name: &str) -> Option<ResultUse> {
         match name {
+            "stdout" => Some(ResultUse::Output),
             "code" => Some(ResultUse::Code),
             "stderr" => Some(ResultUse::Error),
             _ => None,
@@ -48,7 +50,11 @@ impl ResultId {
 
     /// `None` if the value is not the result of a command.
     pub fn find(value: &Dynamic) -> Option<ResultId> {
-        let tag = value.read_lock::<Map>()?.get("stderr")?.tag();
+        ResultId::find_in(&*value.read_lock::<Map>()?)
+    }
+
+    pub fn find_in(fields: &Map) -> Option<ResultId> {
+        let tag = fields.get("stderr")?.tag();
         TAGS.contains(&tag).then(|| ResultId(tag.abs_diff(TAGS.start) as usize))
     }
 }
@@ -57,7 +63,7 @@ impl Results {
     pub fn add(&mut self) -> ResultId {
         // In a browser, tags have 16 bits and may run out. A read that cannot be seen must not fail the script.
         let has_tag = self.0.len() < TAGS.len();
-        self.0.push(if has_tag { ResultUse::Unchecked } else { ResultUse::Error });
+        self.0.push(if has_tag { ResultUse::Unread } else { ResultUse::Error });
         ResultId(self.0.len() - 1)
     }
 
@@ -69,6 +75,6 @@ impl Results {
 
     /// `None` stands for a result that the script has dropped.
     pub fn get(&self, result: Option<ResultId>) -> ResultUse {
-        result.and_then(|result| self.0.get(result.0)).copied().unwrap_or(ResultUse::Unchecked)
+        result.and_then(|result| self.0.get(result.0)).copied().unwrap_or(ResultUse::Unread)
     }
 }

@@ -32,8 +32,8 @@ pub(crate) const JUNCTION: &str = "(junction)";
 pub(crate) const NEGATION: &str = "(negation)";
 /// Its input is a chain that goes on after `.stdout`, and its state is an [`OutputUse`].
 pub(crate) const OUTPUT_USE: &str = "(output)";
-/// Its first input is a value whose `code` or `stderr` is about to be read, and its state is a [`ResultUse`]. It
-/// evaluates to its second input if it has one, and otherwise to the first.
+/// Its inputs are a key, and a value that may be the result of a command and whose field is about to be read. It
+/// evaluates to its third input if it has one, and otherwise to that value.
 pub(crate) const RESULT_USE: &str = "(result)";
 /// Its input is the expression of a statement.
 pub(crate) const STATEMENT: &str = "(statement)";
@@ -252,31 +252,30 @@ impl Rewriter {
         };
 
         let mut links: Vec<Link> = Vec::new();
-        let mut result_in_variable = None;
-        for mut link in all {
+        let mut results_in_variable = Vec::new();
+        let mut all = all.into_iter().peekable();
+        while let Some(mut link) = all.next() {
             self.rewrite(&mut link.content);
             link.is_optional |= spot(link.position).is_some_and(|spot| self.optional_indexes.contains(&spot));
             if link.is_optional && matches!(&link.content, Expr::MethodCall(call, _) if is_harmless_method(&call.name))
             {
                 root = hook_read(root, std::mem::take(&mut links), &Purpose::Other, code.clone());
             }
-            if let Some(Expr::StringConstant(key, _)) = link.to_key()
-                && let Some(usage) = ResultUse::of_field(&key)
-            {
+            if let Some(key) = link.to_key().filter(|key| may_name_field_of_result(key, all.peek())) {
                 // The rest of the chain may change a variable, so that chain stays whole, and its start runs twice.
                 if is_in_scope(&root) && links.iter().all(|link| link.to_key().is_some()) {
-                    result_in_variable = Some((chain::join(root.clone(), links.clone()), usage));
-                } else {
+                    results_in_variable.push((key, chain::join(root.clone(), links.clone())));
+                } else if !is_in_scope(&root) || matches!(key, Expr::StringConstant(..)) {
                     link.is_optional |= links.iter().any(|link| link.is_optional);
                     let owner = hook_read(root, std::mem::take(&mut links), &Purpose::Other, code.clone());
-                    root = make_hook(RESULT_USE, vec![owner], Dynamic::from(usage), position);
+                    root = make_hook(RESULT_USE, vec![key, owner], Dynamic::UNIT, position);
                 }
             }
             links.push(link);
         }
         let mut chain = hook_read(root, links, purpose, code.clone());
-        if let Some((owner, usage)) = result_in_variable {
-            chain = make_hook(RESULT_USE, vec![owner, chain], Dynamic::from(usage), position);
+        for (key, owner) in results_in_variable {
+            chain = make_hook(RESULT_USE, vec![key, owner, chain], Dynamic::UNIT, position);
         }
         if !uses_output {
             return chain;
@@ -299,6 +298,15 @@ impl Rewriter {
         let code = write_code(operand);
         self.rewrite(operand);
         make_hook(NEGATION, vec![operand.take()], code.into(), position)
+    }
+}
+
+/// The fields of a result have no fields or items of their own, so `list[index].name` needs no hook.
+fn may_name_field_of_result(key: &Expr, next: Option<&Link>) -> bool {
+    match key {
+        Expr::StringConstant(name, _) => ResultUse::of_field(name).is_some(),
+        Expr::Variable(..) => next.is_none_or(|link| matches!(link.content, Expr::MethodCall(..))),
+        _ => false,
     }
 }
 

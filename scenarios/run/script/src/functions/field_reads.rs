@@ -80,6 +80,14 @@ pub(super) fn register(engine: &mut Engine, shared: &Shared) {
     register_body(engine);
     register_sources(engine, shared);
     register_lookups(engine, shared);
+
+    let host = shared.clone();
+    engine.register_fn("to_json", move |map: &mut Map| {
+        if let Some(result) = ResultId::find_in(map) {
+            borrow(&host).effects.results.note(result, ResultUse::Error);
+        }
+        json_text::of_map(map).to_string()
+    });
 }
 
 /// The functions that turn objects into maps.
@@ -118,6 +126,10 @@ fn register_lookups(engine: &mut Engine, shared: &Shared) {
 
     let host = shared.clone();
     add_reader(&mut module, "get", map_and_name, move |context, args| {
+        let usage = args[1].read_lock::<ImmutableString>().and_then(|name| ResultUse::of_field(&name));
+        if let Some((result, usage)) = ResultId::find(args[0]).zip(usage) {
+            borrow(&host).effects.results.note(result, usage);
+        }
         Ok(look_up(&host, context, args, Dynamic::clone).unwrap_or_else(Type::to_missing))
     });
     engine.register_global_module(module.into());
@@ -233,18 +245,19 @@ fn run_beginning(host: &Shared, _: &mut EvalContext, _: &[Expression], state: &D
     Ok(Dynamic::UNIT)
 }
 
-fn run_result_use(
-    host: &Shared,
-    context: &mut EvalContext,
-    inputs: &[Expression],
-    state: &Dynamic,
-) -> Fallible<Dynamic> {
-    let owner = context.eval_expression_tree(&inputs[0]);
+fn run_result_use(host: &Shared, context: &mut EvalContext, inputs: &[Expression], _: &Dynamic) -> Fallible<Dynamic> {
+    // The read itself reports a wrong key.
+    let key = context.eval_expression_tree(&inputs[0]).ok().and_then(|key| key.into_immutable_string().ok());
+    // Evaluating the owner copies it, which is too dear for each index into a list.
+    let Some(usage) = key.and_then(|key| ResultUse::of_field(&key)) else {
+        return context.eval_expression_tree(&inputs[inputs.len() - 1]);
+    };
+
+    let owner = context.eval_expression_tree(&inputs[1]);
     if let Some(result) = owner.as_ref().ok().and_then(ResultId::find) {
-        let usage = *state.read_lock::<ResultUse>().expect("the hook holds the use of a result");
         borrow(host).effects.results.note(result, usage);
     }
-    match inputs.get(1) {
+    match inputs.get(2) {
         Some(whole) => context.eval_expression_tree(whole),
         None => owner,
     }

@@ -77,15 +77,16 @@ impl Host {
         let attempt = self.attempts.last().expect("an attempt has begun");
         let mut failures = Vec::new();
         for waiting in attempt.waiting.iter().filter(|waiting| waiting.is_own) {
-            if let Postponed::Verdict { command, exit, place, result, .. } = &waiting.what
+            if let Postponed::Verdict { process, command, exit, place, result } = &waiting.what
                 && failed::failed(command, exit)
             {
-                failures.push((command.clone(), exit.stderr.clone(), place.clone(), *result));
+                failures.push((*process, command.clone(), exit.clone(), place.clone(), *result));
             }
         }
-        for (command, stderr, place, result) in failures {
-            if self.page.is_none() && self.is_caused_by_fault(&stderr) {
-                let text = format!("the condition held although `{command}` failed: {}", failed::message(&stderr));
+        for (process, command, exit, place, result) in failures {
+            if self.page.is_none() && self.is_caused_by_fault(process, &exit) {
+                let error = failed::message(&exit.stderr);
+                let text = format!("the condition held although `{command}` failed: {error}");
                 let problem = Problem::new(text).hint("let the condition check the `code` of the result");
                 self.effects.add_when(When::Unchecked, result, place, problem);
             }

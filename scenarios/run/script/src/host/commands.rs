@@ -32,7 +32,7 @@ impl Host {
             self.note_empty(place, account, true);
         }
         if ended.has_failed() {
-            self.check_failure(&ended, place, result);
+            self.check_failure(process, &ended, place, result);
         } else if exit.code == 0 {
             self.check_change(&ended, place, result);
             self.check_targets(&ended, place);
@@ -41,8 +41,8 @@ impl Host {
     }
 
     /// A failure that nothing excuses is among the failed commands, and is not named a second time.
-    fn check_failure(&mut self, ended: &Ended<'_>, place: &Place, result: Option<ResultId>) {
-        if ended.has_waited_in_vain() && self.is_caused_by_fault(&ended.exit.stderr) {
+    fn check_failure(&mut self, process: ProcessId, ended: &Ended<'_>, place: &Place, result: Option<ResultId>) {
+        if ended.has_waited_in_vain() && self.is_caused_by_fault(Some(process), ended.exit) {
             let is_followed = self.session.as_ref().is_some_and(Session::is_followed);
             if !ended.is_drain() || !is_followed {
                 self.effects.add_when(When::Unchecked, result, place.clone(), ended.describe_failure());

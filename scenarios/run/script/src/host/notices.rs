@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use simulation::assumptions::{Added, Assumption};
-use simulation::session::{Exit, ProcessId, Session};
+use simulation::session::effects::may_have_broken_control_plane;
+use simulation::session::{Exit, FailureCause, ProcessId, Session};
 use simulation::transcript::{Kind as Line, Meaning};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::Kind;
@@ -95,21 +96,18 @@ impl Host {
         place: Place,
         result: Option<ResultId>,
     ) -> Fallible<()> {
-        let by_code = result.map(|result| (result, ResultUse::Code));
-        let Some(process) = process else { return self.report_failure("", command, exit, place, by_code) };
+        let needed = if failed::has_matched_nothing(command, exit) { ResultUse::Output } else { ResultUse::Code };
+        let check = result.map(|result| (result, needed));
+        let Some(process) = process else { return self.report_failure(None, command, exit, place, check) };
         if let Some(namespace) = failed::empty_namespace(&exit.stderr) {
             self.check_namespace(namespace, &self.in_source(place.clone()))?;
         }
         self.check_command(process, command, exit, &place, result);
-        let prefix = self.processes.get(&process).map_or(String::new(), Process::prefix);
-        if result.is_some() && failed::has_matched_nothing(command, exit) {
-            return Ok(());
-        }
         // The `code` of a pipe is that of its last program.
         let by_error = result.map(|result| (result, ResultUse::Error));
         match self.find_hidden_failure(process, command, exit) {
-            Some(hidden) => self.report_failure(&prefix, command, &hidden, place, by_error),
-            None => self.report_failure(&prefix, command, exit, place, by_code),
+            Some(hidden) => self.report_failure(Some(process), command, &hidden, place, by_error),
+            None => self.report_failure(Some(process), command, exit, place, check),
         }
     }
 
@@ -119,7 +117,7 @@ impl Host {
         if self.page.is_some() || exit.code != 0 {
             return None;
         }
-        // An error that was sent elsewhere is expected.
+        // An error that was sent elsewhere is expected. The shell does not say where it has sent a program's output.
         let mut failures = self.processes.get(&process)?.facts.failures.iter();
         let shown = failures.find(|it| !it.message.trim().is_empty() && exit.stderr.contains(it.message.trim()))?;
         let hidden = Exit { code: 1, stdout: String::new(), stderr: shown.message.clone() };
@@ -129,13 +127,13 @@ impl Host {
     /// Adds a notice about a command that has failed unexpectedly. `check` is what the script must read to expect it.
     fn report_failure(
         &mut self,
-        prefix: &str,
+        process: Option<ProcessId>,
         command: &str,
         exit: &Exit,
         place: Place,
         check: Option<(ResultId, ResultUse)>,
     ) -> Fallible<()> {
-        if !failed::failed(command, exit) || self.is_caused_by_fault(&exit.stderr) {
+        if !failed::failed(command, exit) || self.is_caused_by_fault(process, exit) {
             return Ok(());
         }
         let code = exit.code;
@@ -147,6 +145,7 @@ impl Host {
             return Ok(());
         }
 
+        let prefix = process.and_then(|process| self.processes.get(&process)).map_or(String::new(), Process::prefix);
         let Place { file, line, .. } = &failure.place;
         let text = format!("{prefix}wavetank: the command failed with exit code {code} ({file}:{line})");
         let meaning = Meaning::Failure { code, file: file.clone(), line: *line, is_job: !prefix.is_empty() };
@@ -179,14 +178,26 @@ impl Host {
         }
     }
 
-    /// Whether the script has broken what a command with this error needs.
-    pub(super) fn is_caused_by_fault(&mut self, stderr: &str) -> bool {
-        // A load may fill etcd, or slow it down.
-        let is_broken = |session: &Session| session.world().faults().next().is_some() || session.load(0).is_some();
-        let broken = self.session.as_ref().is_some_and(is_broken);
+    /// Whether the script has broken what a failed command needs.
+    pub(super) fn is_caused_by_fault(&self, process: Option<ProcessId>, exit: &Exit) -> bool {
         // A lesson that deletes its cluster has cleaned up, and does not study an outage.
-        let is_deleted = self.find_deleted_cluster().is_some();
-        broken && failed::is_of_an_outage(stderr) && !is_deleted
+        let Some(session) = self.session.as_ref().filter(|_| self.find_deleted_cluster().is_none()) else {
+            return false;
+        };
+        let own = process.and_then(|process| session.find_failure_cause(process));
+        // With another exit code, a later program of the shell has failed too.
+        let in_shell = process.and_then(|process| self.processes.get(&process)?.facts.last_failure);
+        let in_shell = in_shell.filter(|(code, _)| *code == exit.code).map(|(_, cause)| cause);
+
+        let has_fault = session.world().faults().next().is_some();
+        match own.or(in_shell).unwrap_or(FailureCause::Program) {
+            FailureCause::Command => false,
+            FailureCause::Program => has_fault && failed::is_of_an_outage(&exit.stderr),
+            // `check_failure` reports a wait in vain, but does not see one in a shell.
+            FailureCause::Waiting => has_fault && (own.is_some() || self.page.is_some()),
+            FailureCause::OtherServer => has_fault,
+            FailureCause::ControlPlane => may_have_broken_control_plane(session),
+        }
     }
 
     /// The text of a file of the script; empty if it is not known.

@@ -52,7 +52,8 @@ pub(crate) fn failed(line: &str, exit: &Exit) -> bool {
     !is_last_answer && !is_first_answer
 }
 
-/// Whether the line ends in a `grep` that has found no line. For a script that reads the output, that is an answer.
+/// Whether the line ends in a `grep` that has found no line, which POSIX tells from an error by the exit code 1. For a
+/// script that reads the output, that is an answer.
 pub(crate) fn has_matched_nothing(line: &str, exit: &Exit) -> bool {
     exit.code == 1
         && exit.stderr.is_empty()
@@ -94,9 +95,10 @@ pub(crate) fn empty_namespace(stderr: &str) -> Option<&str> {
     stderr.lines().find_map(|line| line.strip_prefix("No resources found in ")?.strip_suffix(" namespace."))
 }
 
-/// Whether an error comes from a server that is down, slow or without storage, not from an error in the command.
+/// Whether the error of a program, such as curl or a client in a container, is about a server that is down or slow.
+/// Of such a program, a run has only the output.
 pub(crate) fn is_of_an_outage(stderr: &str) -> bool {
-    const SIGNS: [&str; 12] = [
+    const SIGNS: [&str; 8] = [
         "The connection to the server",
         "Unable to connect to the server",
         "connection refused",
@@ -104,10 +106,6 @@ pub(crate) fn is_of_an_outage(stderr: &str) -> bool {
         "context deadline exceeded",
         "timed out",
         "etcdserver: ",
-        "(Timeout)",
-        "(ServerTimeout)",
-        "(ServiceUnavailable)",
-        "(InternalError)",
         "unhealthy cluster",
     ];
     SIGNS.iter().any(|sign| stderr.contains(sign))

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use etcdctl::{
-    self, Answer, Call, EtcdCall, FileError, FileReply, Outcome, Process, Reply, Request, Response, RpcError,
+    self, Answer, Call, Code, EtcdCall, FileError, FileReply, Outcome, Process, Reply, Request, Response, RpcError,
 };
 use wavetank_engine::World;
 use wavetank_engine::etcd::{self, EtcdError, WatchReply};
@@ -14,6 +14,7 @@ use wavetank_engine::event::EtcdValue;
 use wavetank_engine::kernel::{Duration, Endpoint, Instant};
 use wavetank_engine::world::EtcdMail;
 
+use super::FailureCause;
 use super::etcd_terms as terms;
 use super::machine::Received;
 use super::process::Pending;
@@ -33,6 +34,8 @@ pub(super) struct Etcdctl {
     file: Option<Result<FileReply, FileError>>,
     requests: u64,
     outbox: Pending,
+    /// What its requests have met so far. Has a meaning only if it fails.
+    pub(super) failure_cause: FailureCause,
 }
 
 #[derive(Clone)]
@@ -44,6 +47,24 @@ struct PendingRequest {
     /// Members to try if this one refuses.
     others: VecDeque<u8>,
     outcome: Option<Outcome>,
+}
+
+impl PendingRequest {
+    fn find_failure_cause(&self) -> FailureCause {
+        let Some(outcome) = &self.outcome else { return FailureCause::Command };
+        match &outcome.result {
+            Err(RpcError::Status {
+                code: Code::DeadlineExceeded | Code::ResourceExhausted | Code::Unavailable,
+                ..
+            }) => FailureCause::ControlPlane,
+            // `endpoint health` fails if a member has raised an alarm.
+            Ok(Response { reply: Reply::Alarms(alarms), .. }) if !alarms.is_empty() => FailureCause::ControlPlane,
+            Ok(_) | Err(RpcError::Status { .. }) => FailureCause::Command,
+            // No member has this endpoint.
+            Err(_) if self.number == NO_REQUEST => FailureCause::OtherServer,
+            Err(RpcError::Refused | RpcError::Lost | RpcError::Deadline) => FailureCause::ControlPlane,
+        }
+    }
 }
 
 /// A watch response that the program has not read yet.
@@ -67,6 +88,7 @@ impl Etcdctl {
             file: None,
             requests: 0,
             outbox: Pending::default(),
+            failure_cause: FailureCause::Command,
         }
     }
 
@@ -158,6 +180,9 @@ impl Etcdctl {
             self.outbox.timer = self.next_deadline(now);
             return false;
         }
+        let causes = self.in_flight.iter().map(PendingRequest::find_failure_cause);
+        self.failure_cause = causes.fold(self.failure_cause, FailureCause::max);
+
         let mut outcomes: Vec<Outcome> = self.in_flight.drain(..).filter_map(|pending| pending.outcome).collect();
         match &self.program.waiting {
             Some(Call::Parallel(_)) => self.answer(Answer::Outcomes(outcomes)),

@@ -114,7 +114,7 @@ use self::saved::{LocalFiles, SavedFiles};
 pub use self::start::Start;
 use self::states::States;
 use self::workstation::{Client, Workstation};
-pub use crate::command_report::{ChangeKind, CommandReport, ObjectChange};
+pub use crate::command_report::{ChangeKind, CommandReport, FailureCause, ObjectChange};
 use crate::commands::Command;
 pub use crate::duration::Nanos;
 use crate::history::{ChosenObjects, Recorder};

@@ -17,7 +17,7 @@ use super::etcdctl::Etcdctl;
 use super::kubectl::Kubectl;
 use super::programs::ExecRule;
 use super::workstation::TerminalId;
-use super::{CommandReport, Exit, Nanos, ProcessId, Session, Stream};
+use super::{CommandReport, Exit, FailureCause, Nanos, ProcessId, Session, Stream};
 use crate::commands::Command;
 
 /// An event for a process.
@@ -91,6 +91,11 @@ impl Session {
     /// The refusals, warnings and errors of a kubectl so far; `None` for other processes.
     pub fn command_report(&self, process: ProcessId) -> Option<&CommandReport> {
         self.processes.get(&process)?.report()
+    }
+
+    /// Why a kubectl or etcdctl has failed, if it has; `None` for other processes.
+    pub fn find_failure_cause(&self, process: ProcessId) -> Option<FailureCause> {
+        self.processes.get(&process)?.find_failure_cause()
     }
 
     /// What a kubectl or etcdctl was asked to do; `None` for other processes.
@@ -210,6 +215,14 @@ impl Running {
         match &self.program {
             Program::Kubectl(kubectl) => Some(&kubectl.report),
             Program::Etcdctl(_) | Program::Typed(_) => None,
+        }
+    }
+
+    pub(super) fn find_failure_cause(&self) -> Option<FailureCause> {
+        match &self.program {
+            Program::Kubectl(kubectl) => Some(kubectl.report.find_failure_cause()),
+            Program::Etcdctl(etcdctl) => Some(etcdctl.failure_cause),
+            Program::Typed(_) => None,
         }
     }
 

@@ -18,6 +18,15 @@ pub fn has_active_fault(session: &Session) -> bool {
         || !session.endings.removed.is_empty()
 }
 
+/// Whether the script has done something that may keep the API server or etcd from serving.
+pub fn may_have_broken_control_plane(session: &Session) -> bool {
+    // etcd may still be full after a load has stopped.
+    session.world.faults().next().is_some()
+        || !session.loads.is_empty()
+        || !session.endings.removed.is_empty()
+        || session.endings.expiry.is_some()
+}
+
 /// `None` for a fault without a name, which only restores the usual state.
 pub(super) fn find_struck(session: &Session, id: FaultId) -> Option<&Struck> {
     let log = session.world.fault_log();

@@ -25,7 +25,7 @@ use wavetank_engine::registry::Scope;
 use self::coverage::Coverage;
 pub use self::coverage::{has_just_begun, note_check, note_state_read, note_waited};
 use self::evidence::Evidence;
-pub use self::faults::has_active_fault;
+pub use self::faults::{has_active_fault, may_have_broken_control_plane};
 pub use self::selections::suggest_target;
 use super::{Nanos, Session, custom_metrics};
 use crate::target::Selection;

@@ -215,6 +215,7 @@ impl ClientIo<'_> {
     /// Passes on what a client has printed.
     pub fn pass_output(&mut self, process: ProcessId, printed: Vec<(Stream, String)>) {
         self.pass_facts(process);
+        self.pass_failure_cause(process);
         self.pass_uses(process);
         self.pass_use_of_cluster(process);
         self.pass_measurements(process, &printed);
@@ -285,6 +286,17 @@ impl ClientIo<'_> {
             if let Some(failure) = failure {
                 facts.note_failure(failure);
             }
+        }
+    }
+
+    fn pass_failure_cause(&mut self, process: ProcessId) {
+        let Some(Caller::Program(request)) = self.caller_of(process) else { return };
+        let Some(running) = self.processes.get(&process) else { return };
+        let Some(exit) = running.exit.as_ref().filter(|exit| exit.code != 0) else { return };
+
+        let station = self.station.as_mut().expect("only an open machine has programs");
+        if let Some(command) = station.find_command(request) {
+            station.facts.of(command).last_failure = running.find_failure_cause().map(|cause| (exit.code, cause));
         }
     }
 

@@ -11,7 +11,7 @@ use wavetank_reports::account::Refusal;
 
 use super::Workstation;
 use super::data_flow::{DataFlow, Side};
-use crate::command_report::ObjectChange;
+use crate::command_report::{FailureCause, ObjectChange};
 use crate::session::ProcessId;
 use crate::web::WebError;
 
@@ -25,6 +25,8 @@ pub struct CommandFacts {
     pub notices: Vec<Notice>,
     /// Its calls of kubectl that have failed.
     pub failures: Vec<KubectlFailure>,
+    /// The exit code and the cause of the last kubectl or etcdctl that has failed.
+    pub last_failure: Option<(i32, FailureCause)>,
     /// In the order of the requests.
     pub changes: Vec<ObjectChange>,
     /// The files that its programs have written on the reader's machine and on nodes, by their absolute paths.
@@ -72,6 +74,7 @@ impl CommandFacts {
         for failure in later.failures {
             add_once(&mut self.failures, failure);
         }
+        self.last_failure = later.last_failure.or(self.last_failure);
         for error in later.url_errors {
             add_once(&mut self.url_errors, error);
         }
