@@ -36,6 +36,8 @@ pub enum PodEffect {
     Down,
     /// No packet passes between the pods and others, in either direction.
     Cut(Peers),
+    /// Their programs neither send nor answer.
+    Hang,
     /// In each direction.
     Link(Peers, Trouble),
     /// A share of the requests gets this HTTP status. [0..1]

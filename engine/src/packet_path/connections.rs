@@ -273,7 +273,7 @@ impl PacketPath {
     /// An API server that accepts connections. One that hangs accepts none.
     fn api_peer(&mut self, from: Opening, cluster: &Cluster<'_>, out: &mut Out) -> Result<Peer, Failure> {
         let ends = (End::of_sender(from.sender, from.node), End(None, None));
-        if !self.may_reach_api(from.packet(), cluster, out) || self.are_pods_cut(ends, cluster) {
+        if !self.may_reach_api(from.packet(), cluster, out) || self.meet_obstacle(ends, cluster).is_some() {
             return Err(LOST);
         }
 

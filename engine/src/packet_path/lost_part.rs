@@ -28,8 +28,8 @@ impl PacketPath {
             clients += 1;
             if let Err(obstacle) = self.cross(Some(node), to.node, to.address, cluster) {
                 obstacles.push(obstacle);
-            } else if self.pod_faults.has_cut((End(Some(node), None), server), cluster) {
-                obstacles.push(Obstacle::Link);
+            } else if let Some(obstacle) = self.pod_faults.find_obstacle((End(Some(node), None), server), cluster) {
+                obstacles.push(obstacle);
             }
         }
 

@@ -182,8 +182,9 @@ impl PacketPath {
     ) -> Result<(), Obstacle> {
         self.track(packet.node, packet.protocol, cluster)?;
         self.cross(packet.node, to.node, to.address, cluster)?;
-        if self.are_pods_cut((End::of_sender(packet.sender, packet.node), End(Some(to.node), Some(to.pod))), cluster) {
-            return Err(Obstacle::Link);
+        let ends = (End::of_sender(packet.sender, packet.node), End(Some(to.node), Some(to.pod)));
+        if let Some(obstacle) = self.meet_obstacle(ends, cluster) {
+            return Err(obstacle);
         }
         self.track(Some(to.node).filter(|node| packet.node != Some(*node)), packet.protocol, cluster)?;
         if self.policies_allow(packet, to, cluster, out) { Ok(()) } else { Err(Obstacle::Policy) }

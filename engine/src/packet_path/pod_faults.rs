@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::{Cluster, PacketPath, Sender};
 use crate::faults::FaultId;
 use crate::pod_faults::{Peers, PodEffect, PodFault, PodSet};
+use addons::traffic::Obstacle;
 use kernel::{Duration, Rng};
 use objects::Uid;
 
@@ -49,8 +50,13 @@ fn is_between((one, other): (End, End), pods: &PodSet, peers: &Peers, cluster: &
     one.1 != other.1 && (passes(one, other) || passes(other, one))
 }
 
-fn is_cut_by(fault: &PodFault, ends: (End, End), cluster: &Cluster<'_>) -> bool {
-    matches!(&fault.effect, PodEffect::Cut(peers) if is_between(ends, &fault.pods, peers, cluster))
+/// How a fault stops all packets between two ends, if it does.
+fn find_obstacle(fault: &PodFault, ends: (End, End), cluster: &Cluster<'_>) -> Option<Obstacle> {
+    match &fault.effect {
+        PodEffect::Cut(peers) => is_between(ends, &fault.pods, peers, cluster).then_some(Obstacle::Link),
+        PodEffect::Hang => is_between(ends, &fault.pods, &Peers::Anyone, cluster).then_some(Obstacle::Hang),
+        _ => None,
+    }
 }
 
 /// The part of a pod's requests that a fault answers with an error, and the status of that error.
@@ -62,8 +68,8 @@ fn find_error(fault: &PodFault, server: End, cluster: &Cluster<'_>) -> Option<(f
 }
 
 impl PodFaults {
-    pub(super) fn has_cut(&self, ends: (End, End), cluster: &Cluster<'_>) -> bool {
-        self.active.iter().any(|(_, fault)| is_cut_by(fault, ends, cluster))
+    pub(super) fn find_obstacle(&self, ends: (End, End), cluster: &Cluster<'_>) -> Option<Obstacle> {
+        self.active.iter().find_map(|(_, fault)| find_obstacle(fault, ends, cluster))
     }
 
     pub(super) fn list_errors(&self, server: End, cluster: &Cluster<'_>) -> Vec<(f64, u16)> {
@@ -78,8 +84,9 @@ impl PodFaults {
 }
 
 impl PacketPath {
-    pub(super) fn are_pods_cut(&mut self, ends: (End, End), cluster: &Cluster<'_>) -> bool {
-        !self.pod_faults.meet(|fault| is_cut_by(fault, ends, cluster).then_some(())).is_empty()
+    /// What the oldest fault of pods puts between two ends.
+    pub(super) fn meet_obstacle(&mut self, ends: (End, End), cluster: &Cluster<'_>) -> Option<Obstacle> {
+        self.pod_faults.meet(|fault| find_obstacle(fault, ends, cluster)).first().copied()
     }
 
     /// What slow or lossy links of pods add to an exchange, there and back.
@@ -109,7 +116,9 @@ impl PacketPath {
 
     pub(super) fn lacks_dns(&mut self, client: End, cluster: &Cluster<'_>) -> bool {
         let failures = self.pod_faults.meet(|fault| match &fault.effect {
-            PodEffect::NoDns | PodEffect::Cut(Peers::Anyone) => client.is_in(&fault.pods, cluster).then_some(()),
+            PodEffect::NoDns | PodEffect::Hang | PodEffect::Cut(Peers::Anyone) => {
+                client.is_in(&fault.pods, cluster).then_some(())
+            }
             _ => None,
         });
         !failures.is_empty()

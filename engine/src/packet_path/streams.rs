@@ -239,8 +239,8 @@ impl PacketPath {
         if attempt.is_new {
             let packet = FirstPacket { sender, node: Some(attempt.node), protocol: stream.port.1 };
             self.deliver(packet, to, cluster, out)?;
-        } else if self.are_pods_cut(ends, cluster) {
-            return Err(Obstacle::Link.into());
+        } else if let Some(obstacle) = self.meet_obstacle(ends, cluster) {
+            return Err(obstacle.into());
         } else {
             self.cross(Some(attempt.node), node, address, cluster)?;
         }

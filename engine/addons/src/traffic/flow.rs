@@ -104,7 +104,7 @@ pub struct Flow {
     /// Set if its requests are the calls of pods, and have no rate of their own.
     pub call: Option<super::Call>,
     /// Tries that have reached no pod, by [`Obstacle`](super::Obstacle).
-    pub stopped_by: [u64; 6],
+    pub stopped_by: [u64; 7],
     /// The nodes of the clients now, if they change.
     pub(super) senders: Option<Arc<[u32]>>,
     /// The trace record of its start.
@@ -141,7 +141,7 @@ impl Flow {
             stopped: false,
             costs: super::Costs::default(),
             call: None,
-            stopped_by: [0; 6],
+            stopped_by: [0; 7],
             senders: None,
             record,
             next: 0,

@@ -28,16 +28,19 @@ pub enum Obstacle {
     /// A node has no routes to the pods of another.
     PodNetwork,
     Policy,
+    /// The pod at either end hangs.
+    Hang,
 }
 
 impl Obstacle {
-    pub const ALL: [Obstacle; 6] = [
+    pub const ALL: [Obstacle; 7] = [
         Obstacle::Dns,
         Obstacle::Balancer,
         Obstacle::Conntrack,
         Obstacle::Link,
         Obstacle::PodNetwork,
         Obstacle::Policy,
+        Obstacle::Hang,
     ];
 
     /// The spelling in scripts.
@@ -49,6 +52,7 @@ impl Obstacle {
             Obstacle::Link => "link",
             Obstacle::PodNetwork => "pod_network",
             Obstacle::Policy => "policy",
+            Obstacle::Hang => "hang",
         }
     }
 }
@@ -151,7 +155,7 @@ impl Traffic {
         if let Some(flow) = self.flows.get_mut(origin.flow as usize).filter(|_| status.is_none()) {
             flow.stopped_by[by as usize] += 1;
         }
-        let is_of_fault = matches!(by, Obstacle::Dns | Obstacle::Link | Obstacle::PodNetwork);
+        let is_of_fault = matches!(by, Obstacle::Dns | Obstacle::Link | Obstacle::PodNetwork | Obstacle::Hang);
         let cause = if is_of_fault { ctx.fault } else { RecordId::default() };
         let by = status.map_or(LossCause::Path(by), LossCause::ServerError);
         let early = after.filter(|after| *after < timeout);

@@ -199,6 +199,7 @@ impl Explainer<'_> {
                 Peers::Anyone | Peers::Nodes(_) => has_server(&fault.pods),
                 Peers::Pods(others) => has_server(&fault.pods) || has_server(others),
             },
+            (PodEffect::Hang, Some(LossCause::Path(Obstacle::Hang))) => has_server(&fault.pods),
             (PodEffect::NoDns, Some(LossCause::Path(Obstacle::Dns))) => true,
             _ => false,
         }

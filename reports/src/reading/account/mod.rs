@@ -40,7 +40,7 @@ pub use self::totals::Totals;
 pub use self::traffic::{Batches, Count, LossCause, LossError, LossReason, Service, Traffic, Unanswered};
 pub use self::wait_cause::NodeRefusal;
 pub use self::wait_cause::{Probe, WaitCause};
-pub use self::workload::{Pods, Removal, Restart, Rollout, RolloutState, Wait, Workload};
+pub use self::workload::{Disturbance, DisturbanceKind, Pods, Removal, Restart, Rollout, RolloutState, Wait, Workload};
 
 /// An instant since the start of the script, or a duration. [ns]
 pub type Nanos = u64;

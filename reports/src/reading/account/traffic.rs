@@ -106,6 +106,7 @@ pub enum LossCause {
     Link,
     PodNetwork,
     ServerError(u16),
+    Hang,
 }
 
 impl Traffic {
@@ -257,6 +258,7 @@ impl Display for LossCause {
             LossCause::Conntrack => "a node's conntrack table is full",
             LossCause::Link => "a link is cut or too slow",
             LossCause::PodNetwork => "a node has no route to the pod",
+            LossCause::Hang => "a pod hangs",
         })
     }
 }

@@ -40,6 +40,29 @@ pub struct Workload {
     pub failed_evictions: BTreeMap<Reason, Vec<Nanos>>,
     /// When an autoscaler set the number of pods, to which, and why.
     pub rescales: Vec<(Nanos, i64, Reason)>,
+    /// What the script has done to the programs in its pods, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub disturbances: Vec<Disturbance>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Disturbance {
+    pub kind: DisturbanceKind,
+    pub began: Nanos,
+    /// `None` if it lasts.
+    pub ended: Option<Nanos>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum DisturbanceKind {
+    /// Containers are killed. It ends at once.
+    Kill,
+    FailingProbes,
+    /// The programs use another amount of memory.
+    Memory,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,6 +131,12 @@ pub struct Restart {
 
 fn has_no_steps(steps: &Steps<i64>) -> bool {
     steps.changes().is_empty()
+}
+
+impl Disturbance {
+    pub fn new(kind: DisturbanceKind, began: Nanos) -> Self {
+        Disturbance { kind, began, ended: (kind == DisturbanceKind::Kill).then_some(began) }
+    }
 }
 
 impl Pods {

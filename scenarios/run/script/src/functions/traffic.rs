@@ -88,7 +88,7 @@ const TRAFFIC_REPORT: Function = Function {
         | `by_cause` | the number of lost requests for each cause: `refused`, `timeout`, `reset` and `overloaded`. A \
         response with an error status is counted as `refused` |\n\
         | `stopped_by` | the number of attempts that reached no pod, by what stopped them: `dns`, `balancer`, \
-        `conntrack`, `link`, `pod_network` and `policy` |\n\
+        `conntrack`, `link`, `pod_network`, `policy` and `hang` |\n\
         | `p50`, `p90`, `p95`, `p99` | percentiles of the time from a request's first attempt to its response, \
         in seconds, or \
         `()` if unknown |\n\

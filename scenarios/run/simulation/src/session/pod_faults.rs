@@ -7,6 +7,7 @@ use wavetank_engine::kernel::{Endpoint, Trouble};
 use wavetank_engine::metrics_server::demand::Demand;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::pod_faults::{Peers, PodEffect, PodFault, PodSet};
+use wavetank_reports::account::DisturbanceKind;
 
 use super::endings::Part;
 use super::pod_targets::{PodTargetError, describe_pods};
@@ -40,7 +41,9 @@ impl Session {
     }
 
     pub(super) fn crash_pods(&mut self, target: &str) -> Begun {
-        let (_, label) = self.begin_pod_fault(target, self.choose_pods(target)?, ("down", PodEffect::Down));
+        let pods = self.choose_pods(target)?;
+        self.note_disturbance(&pods, DisturbanceKind::Kill);
+        let (_, label) = self.begin_pod_fault(target, pods, ("down", PodEffect::Down));
         Ok(format!("{label}: their containers are killed whenever they start"))
     }
 
@@ -98,11 +101,7 @@ impl Session {
         // With its second part it is not reported as idle: it fails probes even without any request.
         let label = format!("{} hang", describe_pods(target));
         let part = |effect| Fault::Pods(PodFault::new(pods.clone(), target, effect).into());
-        let fault = self.begin_fault_of(
-            &[target],
-            &label,
-            vec![part(PodEffect::Cut(Peers::Anyone)), part(PodEffect::Elsewhere)],
-        );
+        let fault = self.begin_fault_of(&[target], &label, vec![part(PodEffect::Hang), part(PodEffect::Elsewhere)]);
         self.endings.undo.push((fault, Undo::Health(self.endings.probes.len() - 1)));
         Ok(format!("{label}: they answer neither requests nor probes"))
     }
@@ -176,6 +175,7 @@ impl Session {
         let before = self.world.replace_cause(began);
         for owner in owners {
             self.endings.undo.push((fault, Undo::Stress(owner.clone(), demand.clone().into())));
+            self.note_memory(&owner, demand);
             self.apply_stress(&owner);
         }
         self.world.replace_cause(before);
@@ -183,12 +183,19 @@ impl Session {
     }
 
     pub(super) fn put_demand(&mut self, owner: (Kind, Key), demand: Demand) {
+        self.note_memory(&owner, &demand);
         self.world.measure_usage();
         let input = self.world.note_input(&format!("new demand on {}/{}", owner.0.name().to_lowercase(), owner.1.name));
         self.world.because(input, |world| world.set_demand(owner.clone(), demand));
         self.sampler.usage.demand(&self.world, &owner, self.zero);
         if self.endings.undo.iter().any(|(_, undo)| matches!(undo, Undo::Stress(stressed, _) if *stressed == owner)) {
             self.apply_stress(&owner);
+        }
+    }
+
+    fn note_memory(&mut self, owner: &(Kind, Key), demand: &Demand) {
+        if has_memory(demand) {
+            self.note_disturbance(&select_owned(owner), DisturbanceKind::Memory);
         }
     }
 
@@ -231,8 +238,27 @@ impl Session {
             match undo {
                 Undo::Health(number) => drop(self.end_health(number)),
                 Undo::Part(part) => drop(self.end_part(part)),
-                Undo::Stress(owner, _) => self.apply_stress(&owner),
+                Undo::Stress(owner, demand) => {
+                    if has_memory(&demand) {
+                        self.end_disturbance(&select_owned(&owner), DisturbanceKind::Memory);
+                    }
+                    self.apply_stress(&owner);
+                }
             }
         }
+    }
+}
+
+fn has_memory(demand: &Demand) -> bool {
+    let none = Demand::default();
+    demand.memory != none.memory || demand.memory_per_pod != none.memory_per_pod
+}
+
+/// A pod, or the pods of a controller.
+fn select_owned((kind, key): &(Kind, Key)) -> PodSet {
+    if *kind == Kind::Pod {
+        PodSet::Named(key.namespace.clone(), [key.name.clone()].into())
+    } else {
+        PodSet::OwnedBy(*kind, key.clone())
     }
 }

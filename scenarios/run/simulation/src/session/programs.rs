@@ -15,6 +15,7 @@ use wavetank_engine::objects::selector::Selector;
 use wavetank_engine::objects::{Key, Kind, Name, Object, Pod, Uid, json};
 use wavetank_engine::pod_faults::PodSet;
 use wavetank_engine::protocol::kubelet::schedule::Schedule;
+use wavetank_reports::account::DisturbanceKind;
 
 use super::effects::{self, Request};
 use super::endings::Part;
@@ -166,10 +167,10 @@ impl Session {
     /// Takes back one call of [`Session::health`] and keeps the later ones. `None` if it concerned no pod any more.
     pub(super) fn end_health(&mut self, number: usize) -> Option<String> {
         let now = self.now();
-        let (setting, later) = self.endings.probes.get_mut(number..)?.split_first_mut()?;
-        if setting.ended.is_some() {
-            return None;
+        for pods in self.endings.probes.get(number).filter(|setting| setting.ended.is_none())?.pods.clone() {
+            self.end_disturbance(&pods.to_set(&self.world), DisturbanceKind::FailingProbes);
         }
+        let (setting, later) = self.endings.probes.get_mut(number..)?.split_first_mut()?;
         setting.ended = Some(now);
         let which = setting.which;
         let world = &mut self.world;
@@ -300,7 +301,14 @@ impl Session {
         self.endings.probes.push(setting);
         let said = format!("{of} of {count}: {now}");
         self.note(&said);
-        let sets = pods.iter().map(|pods| pods.to_set(&self.world)).collect();
+        let sets = Vec::from_iter(pods.iter().map(|pods| pods.to_set(&self.world)));
+        for set in &sets {
+            if fails {
+                self.note_disturbance(set, DisturbanceKind::FailingProbes);
+            } else {
+                self.end_disturbance(set, DisturbanceKind::FailingProbes);
+            }
+        }
         self.undo_with_scope(sets, &format!("{of} {now}"), Undo::Health(self.endings.probes.len() - 1));
         Ok(said)
     }
@@ -315,6 +323,9 @@ impl Session {
         let (count, _) = self.send_to_programs(pods, container, &Override::Exits(KILLED), "SIGKILL")?;
         let which = container.map_or_else(|| "the containers".to_owned(), |name| format!("container {name}"));
         let said = format!("{which} of {count} killed (SIGKILL)");
+        for pods in pods {
+            self.note_disturbance(&pods.to_set(&self.world), DisturbanceKind::Kill);
+        }
         self.count_as_fault();
         self.note(&said);
         Ok(said)

@@ -93,6 +93,7 @@ fn describe_cause(cause: LossCause) -> Option<String> {
         LossCause::Path(Obstacle::Conntrack) => "the conntrack table is full",
         LossCause::Path(Obstacle::Link) => "the network dropped the packets",
         LossCause::Path(Obstacle::PodNetwork) => "a node has no pod network",
+        LossCause::Path(Obstacle::Hang) => "the pod hangs",
         LossCause::NoEndpoints => "no endpoints",
         LossCause::NodeDown => "the pod's node is down",
         LossCause::NotListening | LossCause::ClosedPort(_) => "connection refused",

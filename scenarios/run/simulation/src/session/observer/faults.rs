@@ -6,10 +6,10 @@ use wavetank_engine::World;
 use wavetank_engine::faults::FaultId;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::kernel::sort::SharedSort;
-use wavetank_engine::pod_faults::PodFault;
+use wavetank_engine::pod_faults::{PodFault, PodSet};
 use wavetank_engine::trace::What;
 use wavetank_engine::world::faults::Struck;
-use wavetank_reports::account;
+use wavetank_reports::account::{self, Disturbance, DisturbanceKind};
 use wavetank_reports::from_trace::{AccountBuilder, marks_and_faults};
 use wavetank_reports::timeline::{Band, Mark};
 
@@ -28,6 +28,30 @@ impl Observer {
 }
 
 impl Session {
+    /// Notes for the workloads of these pods that a disturbance begins now. It replaces an earlier one of its kind.
+    pub(in crate::session) fn note_disturbance(&mut self, pods: &PodSet, kind: DisturbanceKind) {
+        self.end_disturbance(pods, kind);
+        let disturbance = Disturbance::new(kind, self.now());
+        for workload in self.list_workloads_of(pods) {
+            self.observer.account.workloads[workload].disturbances.push(disturbance);
+        }
+    }
+
+    pub(in crate::session) fn end_disturbance(&mut self, pods: &PodSet, kind: DisturbanceKind) {
+        let now = self.now();
+        for workload in self.list_workloads_of(pods) {
+            let all = &mut self.observer.account.workloads[workload].disturbances;
+            if let Some(last) = all.iter_mut().rfind(|disturbance| disturbance.kind == kind) {
+                last.ended.get_or_insert(now);
+            }
+        }
+    }
+
+    fn list_workloads_of(&self, pods: &PodSet) -> BTreeSet<usize> {
+        let objects = self.world.list_pods_of(pods);
+        objects.iter().filter_map(|object| self.observer.find_pod(&object.key())).map(|pod| pod.workload).collect()
+    }
+
     /// The faults so far, the oldest first.
     pub fn faults(&self) -> Vec<account::Fault> {
         let logged = self.world.fault_log().iter().map(|struck| self.logged_fault(struck));

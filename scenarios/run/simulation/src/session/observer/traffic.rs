@@ -40,6 +40,7 @@ pub fn name_cause(cause: results::LossCause) -> LossCause {
         results::LossCause::Path(Obstacle::Link) => LossCause::Link,
         results::LossCause::Path(Obstacle::PodNetwork) => LossCause::PodNetwork,
         results::LossCause::Path(Obstacle::Policy) => LossCause::Policy,
+        results::LossCause::Path(Obstacle::Hang) => LossCause::Hang,
         results::LossCause::NoEndpoints => LossCause::NoEndpoints,
         results::LossCause::NodeDown => LossCause::NodeDown,
         results::LossCause::NotListening => LossCause::NotListening,
