@@ -228,3 +228,105 @@ fn an_update_warns_of_an_application_that_never_starts() {
     folder.write("app.yaml", &write_application(1, "").replace("nginx:1.27", "nginx:does-not-exist"));
     folder.run("test t.rhai --update").ends(0).prints_error("no pod of deployment/web ever became available");
 }
+
+/// One pod for each node, with probes that `health` can fail and a limit of memory.
+fn write_fragile_application() -> String {
+    write_replicas(3, 1, "")
+        .replace("tcpSocket", "httpGet")
+        .replace("{name: main,", "{name: main, resources: {limits: {memory: 128Mi}},")
+}
+
+#[test]
+fn a_fault_of_pods_that_lasts_much_longer_fails() {
+    let mut answers = Vec::new();
+    for fault in [
+        r#"crash("deployment/web")"#,
+        r#"crash("1 of deployment/web")"#,
+        r#"hang("deployment/web")"#,
+        r#"health("deployment/web", "readiness", "500")"#,
+        r#"demand("deployment/web", #{ memory_per_pod: "500Mi" })"#,
+    ] {
+        let actions =
+            format!(r#"run_for("30s"); mark("fault"); during(setting("length", "2m"), || {fault}); run_for("25m");"#);
+        let (folder, outcome) = record_losses(&actions, &write_fragile_application());
+        folder.run("test t.rhai --set length=16m").ends(1).says("≈16m; before: for ≈");
+        answers.push(outcome);
+    }
+    insta::assert_snapshot!(answers.join("\n\n"), @"");
+}
+
+#[test]
+fn an_outage_that_goes_on_after_another_action_keeps_its_time() {
+    let actions = r#"
+        run_for("30s");
+        kubectl("run web --image=nginx:1.27");
+        run_for("30s");
+        mark("faults");
+        crash("deployment/web");
+        crash("pod/web");
+        run_for("1m");
+        mark("unrelated");
+        kubectl("create configmap unrelated");
+        run_for(setting("length", "2m"));"#;
+    let (folder, outcome) = record_losses(actions, &write_fragile_application());
+    folder.run("test t.rhai --set length=16m").ends(1).says("no pod is available for ≈17m");
+    insta::assert_snapshot!(outcome, @"");
+}
+
+#[test]
+fn a_slower_start_after_a_crash_loop_fails() {
+    let actions = r#"run_for("10m"); during("1m", || crash("deployment/web")); run_for("20m");"#;
+    let (folder, _) = record_losses(actions, &write_application(1, ""));
+    let answer = explain_edit(&folder, &write_application(240, ""));
+    assert!(answer.contains("no pod is available for ≈4m; before: for less than 5s"), "{answer}");
+}
+
+#[test]
+fn a_loss_that_shows_after_the_next_action_stands_under_its_fault() {
+    let mut answers = Vec::new();
+    for (fault, next) in [
+        (r#"partition("worker-1", "kube-apiserver")"#, "create configmap unrelated"),
+        (r#"crash("kubelet/worker-1")"#, "scale deployment/web --replicas=4"),
+        (r#"crash("node/worker-1")"#, "create configmap unrelated"),
+        (r#"health("deployment/web", "readiness", "500")"#, "create configmap unrelated"),
+    ] {
+        let start = r#"run_for("30s"); traffic("service/web", #{ rps: 10 }); run_for("10s");"#;
+        let actions = format!(
+            r#"{start} mark("fault"); {fault}; run_for("10s"); mark("next"); kubectl("{next}"); run_for("8m");"#
+        );
+        let (folder, outcome) = record_losses(&actions, &write_fragile_application());
+        let snapshot = folder.read("t.snapshot");
+        let (_, last) = snapshot.split_once("# next").unwrap();
+        for loss in ["nodes:", "fewest", "requests lost", "no endpoints"] {
+            assert!(!last.contains(loss), "{snapshot}");
+        }
+        answers.push(outcome);
+    }
+    insta::assert_snapshot!(answers.join("\n\n"), @"");
+}
+
+#[test]
+fn requests_to_pods_that_hang_are_not_put_down_to_a_link() {
+    let actions = r#"
+        run_for("20s");
+        traffic("service/web", #{ rps: 10 });
+        run_for("10s");
+        during("15s", || hang("deployment/web"));
+        run_for("1m");"#;
+    let (_, outcome) = record_losses(actions, &write_application(1, "").replace("initialDelay", "period"));
+    assert!(outcome.contains("a pod hangs") && !outcome.contains("link"), "{outcome}");
+}
+
+#[test]
+fn the_end_of_a_brief_lack_of_memory_is_the_same_with_each_seed() {
+    let actions = r#"
+        run_for("20s");
+        traffic("service/web", #{ rps: 10 });
+        run_for("10s");
+        mark("fault");
+        during("20s", || demand("deployment/web", #{ memory_per_pod: "500Mi" }));
+        run_for("3m");"#;
+    let (folder, outcome) = record_losses(actions, &write_fragile_application());
+    folder.run("test t.rhai --seeds 4..8").ends(0);
+    insta::assert_snapshot!(outcome, @"");
+}

@@ -68,8 +68,7 @@ impl Snapshot {
             session.settle();
             run.outline.record_generated(session.world());
         }
-        let filing = Filing::ByCause(of_run::list_faults(run));
-        let steps = of_run::steps(run, options, &run.outline.attempts, of_run::CURRENT, &filing);
+        let steps = of_run::steps(run, options, &run.outline.attempts, of_run::CURRENT, Filing::ByCause);
         Snapshot { made: Made::of(run, options), steps }
     }
 

@@ -34,7 +34,7 @@ pub(super) fn steps(
     options: &Options,
     attempts: &BTreeMap<usize, Attempted>,
     form: Form,
-    filing: &Filing,
+    filing: Filing,
 ) -> Vec<Step> {
     let account = run.session.as_ref().map(Session::account).unwrap_or_default();
     let origins = Origins::of(run, options, account.nodes.keys(), form);
@@ -74,12 +74,6 @@ pub(super) fn steps(
         }
     }
     steps
-}
-
-/// When faults and other actions have begun. The account lacks those without an end, such as a killed container.
-pub(super) fn list_faults(run: &Run) -> Vec<Nanos> {
-    let actions = run.outline.parts.iter().filter(|part| matches!(part.item, Item::Action { .. }) && !part.is_in_copy);
-    actions.map(|part| part.began).collect()
 }
 
 /// The text of the script with its modules and settings.

@@ -1,6 +1,6 @@
 //! The fourth version leaves out three kinds of kubectl's warnings, and does not mask the process in a line of a log.
 //! It lacks the outputs that a script has read, and has no shares of lost requests. A loss counts for an earlier step
-//! if the work of that step was still under way.
+//! if the work of that step was still under way, and for a later one if it showed only then. A crash loop has no time.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -57,7 +57,7 @@ pub(super) fn compare(before: &[Step], run: &Run, options: &Options) -> Differen
 }
 
 pub(super) fn make_steps(run: &Run, options: &Options, attempts: &BTreeMap<usize, Attempted>) -> Vec<Step> {
-    of_run::steps(run, options, attempts, of_run::Form { read_meaning, mark_output }, &Filing::UnderEarlierStep)
+    of_run::steps(run, options, attempts, of_run::Form { read_meaning, mark_output }, Filing::UnderEarlierStep)
 }
 
 fn mark_output(command: &str, meaning: &Meaning, printed: &str, masks: &Masks<'_>) -> Vec<String> {

@@ -45,6 +45,7 @@ pub fn write_canonical_outcome(
     let all = Outcome::new(account, &starts, account.end, Some(world)).list_facts_without_record();
     let mut kept = vec![Vec::new(); steps.len()];
     for (part, mut facts) in parts.iter().zip(all) {
+        facts.retain(|fact| !fact.is_routine);
         facts.retain(|fact| !depends_on_placement(fact, part.is_disrupted, part.step >= first_disrupted));
         let mut seen = BTreeSet::new();
         let facts = facts.iter().map(|fact| Fact::new(&fact.subject, traffic::write_canonically(fact)));

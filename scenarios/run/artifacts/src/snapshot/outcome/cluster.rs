@@ -1,14 +1,14 @@
 //! Nodes and custom resources whose state a step has changed.
 
-use wavetank_reports::account::{Condition, NodeState};
+use wavetank_reports::account::{Condition, Nanos, NodeState};
 
-use super::{Facts, Outcome};
+use super::{Facts, Filing, Outcome, falls};
 use crate::snapshot::step::{Fact, Severity};
 
 impl Outcome<'_> {
     /// Nodes are counted: which one a script strikes may depend on where a pod is.
     pub(super) fn of_nodes(&self) -> Facts {
-        let ready = |at| self.account.nodes.values().filter(|it| it.state.at(at) == Some(&NodeState::Ready)).count();
+        let ready = |at| self.account.nodes.keys().filter(|node| self.counts_as_ready(node, at)).count();
         let state = |at| {
             let states = self.account.nodes.values().filter_map(|node| node.state.at(at));
             (ready(at), states.filter(|state| **state != NodeState::Deleted).count())
@@ -20,6 +20,15 @@ impl Outcome<'_> {
             (step, Fact::new("nodes", format!("{ready} of {all} ready")))
         });
         facts.collect()
+    }
+
+    /// A node is marked as not ready about a minute after its fault, but that belongs to the step of the fault.
+    fn counts_as_ready(&self, node: &str, at: Nanos) -> bool {
+        let state = &self.account.nodes[node].state;
+        let end = self.steps.last().map_or(0, |step| step.end);
+        let next = state.changes_in(at + 1..end).first().filter(|_| self.filing == Filing::ByCause);
+        let silenced = next.and_then(|(changed, _)| falls::find_silencing(self.account, node, *changed));
+        state.at(at) == Some(&NodeState::Ready) && silenced.is_none_or(|began| at <= began)
     }
 
     pub(super) fn of_resources(&self) -> Facts {

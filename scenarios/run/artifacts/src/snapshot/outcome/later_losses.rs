@@ -8,7 +8,8 @@ use std::ops::Range;
 
 use wavetank_reports::account::{Nanos, Pods, Reason, RolloutState, Steps, Workload};
 
-use super::spans;
+use super::falls::{Falls, count_falls};
+use super::spans::{self, Span};
 use super::workloads::is_rolling;
 
 /// Pods that are lost in one instant.
@@ -18,18 +19,13 @@ pub(super) struct Loss {
     is_brief: bool,
 }
 
-/// The losses after a period that its work does not explain, by their instants. `faults` has those of the script.
-pub(super) fn find(workload: &Workload, period: &Range<Nanos>, faults: &[Nanos]) -> BTreeMap<Nanos, Loss> {
-    let mut falls = BTreeMap::new();
-    // The pods of a Job also go when they have done their work.
-    for pair in workload.pods.changes().windows(2).filter(|_| workload.subject.kind != "Job") {
-        let fall = pair[0].1.available - pair[1].1.available;
-        if fall > 0 && pair[1].0 >= period.end {
-            falls.insert(pair[1].0, fall);
-        }
-    }
+/// The losses after a span that other steps have caused, by their instants.
+pub(super) fn find(workload: &Workload, span: &Span, of_faults: &Falls) -> BTreeMap<Nanos, Loss> {
+    let period = &span.period;
+    let falls = count_falls(workload).split_off(&period.end);
     let on_lost_nodes = spans::count_on_lost_nodes(workload, period.end..Nanos::MAX);
-    let has_lost_node = !spans::count_on_lost_nodes(workload, period.clone()).is_empty();
+    let has_lost_node = !spans::count_on_lost_nodes(workload, period.clone()).is_empty()
+        || span.count_stranded(of_faults, period.clone()) > 0;
     let removals = list_removals(workload, period);
 
     let mut losses = BTreeMap::new();
@@ -38,11 +34,12 @@ pub(super) fn find(workload: &Workload, period: &Range<Nanos>, faults: &[Nanos])
             continue;
         }
         // Without a removal or a fault, it is a new pod that restarts once or twice.
-        let follows_fault = || faults.iter().any(|began| (period.end..=at).contains(began));
+        let of_other_step = of_faults.get(&at).filter(|fall| fall.step != span.step);
         if let Some(count) = on_lost_nodes.get(&at) {
             losses.insert(at, Loss { count: *count, is_brief: false });
-        } else if removals.get(&at).map_or_else(follows_fault, |is_own| !is_own) {
-            losses.insert(at, Loss { count: falls[&at], is_brief: has_lost_node });
+        } else if removals.get(&at).map_or(of_other_step.is_some(), |is_own| !is_own) {
+            let is_brief = has_lost_node && !of_other_step.is_some_and(|fall| fall.is_stranded);
+            losses.insert(at, Loss { count: falls[&at], is_brief });
         }
     }
     losses

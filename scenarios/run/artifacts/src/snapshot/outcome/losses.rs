@@ -1,13 +1,17 @@
 //! Assigns lost requests to the steps that have caused them.
 //!
-//! kube-proxy follows pods with a delay, so losses may go on for a moment after the next action.
+//! kube-proxy follows pods with a delay, so losses may go on for a moment after the next action. Those of
+//! a fault may go on, or begin, many steps later.
 
 use std::collections::BTreeMap;
 
-use wavetank_reports::account::{LossCause, LossError, LossReason, Nanos, Service, Traffic};
+use wavetank_reports::account::{
+    Fault, FaultKind, LossCause, LossError, LossReason, Nanos, Service, Traffic, Workload,
+};
 
 use super::services::LAG;
-use super::{Outcome, SECOND, spans};
+use super::spans::Span;
+use super::{Filing, Outcome, SECOND, falls, find_step, obstacles, spans};
 use crate::snapshot::shares::Share;
 
 /// The losses of one stream in one step.
@@ -103,10 +107,25 @@ impl Outcome<'_> {
                     Some((_, stopped)) if *stopped < first && !steps[first].has_stop => (first, Occasion::Start),
                     Some((_, stopped)) => ((*stopped).clamp(first, last), Occasion::Stop),
                     None if is_late && step == first => (first, Occasion::Start),
-                    None => (step - usize::from(is_late), Occasion::Other),
+                    None => {
+                        let cause =
+                            service.and_then(|service| self.find_step_of_loss(traffic, service, *reason, *from));
+                        let shown = step - usize::from(is_late);
+                        (cause.map_or(shown, |cause| cause.clamp(first, shown)), Occasion::Other)
+                    }
                 };
-                *steps[step].counts.entry((occasion, *reason)).or_default() += count;
-                if occasion == Occasion::Other {
+
+                // An earlier step has these losses. Whether they outlast its repair, and for how long, is chance.
+                let is_in_back_off = occasion == Occasion::Other
+                    && service.is_some_and(|service| self.is_in_back_off(service, *reason, *from));
+                if is_in_back_off && step > first {
+                    continue;
+                }
+
+                let mut reason = *reason;
+                reason.cause = self.name_cause(reason.cause);
+                *steps[step].counts.entry((occasion, reason)).or_default() += count;
+                if occasion == Occasion::Other && !is_in_back_off {
                     steps[step].periods.push((*from, *to));
                 }
             }
@@ -115,7 +134,42 @@ impl Outcome<'_> {
     }
 
     pub(super) fn step_at(&self, at: Nanos) -> usize {
-        self.steps.partition_point(|step| step.start <= at).saturating_sub(1)
+        find_step(&self.steps, at)
+    }
+
+    /// The cause as the format of the snapshot has it.
+    pub(super) fn name_cause(&self, cause: Option<LossCause>) -> Option<LossCause> {
+        let is_link = cause == Some(LossCause::Hang) && self.filing == Filing::UnderEarlierStep;
+        if is_link { Some(LossCause::Link) } else { cause }
+    }
+
+    /// The step of the fault or of the outage for which a request is lost, if that is known.
+    fn find_step_of_loss(&self, traffic: &Traffic, service: &Service, reason: LossReason, at: Nanos) -> Option<usize> {
+        let kinds: &[FaultKind] = match reason.cause.filter(|_| self.filing == Filing::ByCause)? {
+            LossCause::NoEndpoints | LossCause::NotListening => return self.find_step_of_outage(service, at),
+            LossCause::NodeDown => &[FaultKind::NoPower, FaultKind::ShutDown],
+            LossCause::Link => &[FaultKind::Partition, FaultKind::BadLink, FaultKind::Pods],
+            LossCause::PodNetwork => &[FaultKind::PodNetwork],
+            LossCause::Hang => &[FaultKind::Pods],
+            _ => return None,
+        };
+
+        // Such a request is lost at its timeout, so the fault may be over by then.
+        let sent = at.saturating_sub(traffic.timeout.unwrap_or(0) + LAG);
+        let fits = |fault: &Fault| kinds.iter().any(|kind| fault.targets.contains_key(kind));
+        falls::find_fault(self.account, at.saturating_sub(1), sent, fits).map(|began| self.step_at(began))
+    }
+
+    /// Whether a request is lost because pods that have been repaired still wait for their next attempt.
+    fn is_in_back_off(&self, service: &Service, reason: LossReason, at: Nanos) -> bool {
+        let waits = |(workload, span): (&Workload, &Span)| {
+            let before = span.period.start.saturating_sub(1);
+            let was_down = workload.pods.at(before).is_some_and(|pods| pods.available == 0);
+            span.timed_from.is_some_and(|retry| retry > span.period.start && at < retry + LAG)
+                && (was_down || obstacles::is_flapping(workload, before))
+        };
+        let lacks_pod = reason.cause == Some(LossCause::NoEndpoints) || is_of_pod(reason);
+        lacks_pod && self.find_spans_at(service, at).into_iter().any(waits)
     }
 
     /// When available pods of a Service were removed, each time with the step that this belongs to.
@@ -124,7 +178,7 @@ impl Outcome<'_> {
         for (workload, spans) in service.workloads.iter().filter_map(|subject| self.workloads.get(subject)) {
             let available = |at| workload.pods.at(at).map(|pods| pods.available);
             let instants = spans::removals(workload).filter(|at| available(*at) < available(at.saturating_sub(1)));
-            stops.extend(instants.filter_map(|at| Some((at, spans.iter().position(|it| it.period.contains(&at))?))));
+            stops.extend(instants.filter_map(|at| Some((at, spans.iter().find(|it| it.period.contains(&at))?.step))));
         }
         stops
     }

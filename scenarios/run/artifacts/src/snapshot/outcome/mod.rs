@@ -3,12 +3,14 @@
 
 mod canonical;
 mod cluster;
+mod falls;
 mod later_losses;
 mod losses;
 mod names;
 mod obstacles;
 mod services;
 mod settings;
+mod shortage;
 mod spans;
 mod traffic;
 mod workloads;
@@ -20,6 +22,7 @@ use wavetank_engine::World;
 use wavetank_reports::account::{Account, Nanos, Subject, Workload};
 
 pub use self::canonical::write_canonical_outcome;
+use self::falls::{FallFinder, Falls};
 use self::names::KnownNames;
 pub(super) use self::obstacles::is_obstacle;
 use self::settings::Settings;
@@ -38,7 +41,8 @@ type Facts = Vec<(usize, Fact)>;
 pub(super) struct Outcome<'a> {
     account: &'a Account,
     steps: Vec<Range<Nanos>>,
-    /// Each with one span for each step.
+    filing: Filing,
+    /// Each with its spans in the order of time. Every step has at least one.
     workloads: BTreeMap<&'a Subject, (&'a Workload, Vec<Span>)>,
     /// Only for the causes, which are not compared.
     world: Option<&'a World>,
@@ -64,8 +68,7 @@ fn write_steps(steps: &[(Nanos, String)], facts: Vec<Vec<Fact>>) -> String {
 impl<'a> Outcome<'a> {
     /// What happened after `last` is left out.
     pub fn new(account: &'a Account, starts: &[Nanos], last: Nanos, world: Option<&'a World>) -> Self {
-        let filing = Filing::ByCause(account.faults.iter().map(|fault| fault.began).collect());
-        Outcome::with_filing(account, starts, last, world, &filing)
+        Outcome::with_filing(account, starts, last, world, Filing::ByCause)
     }
 
     pub fn with_filing(
@@ -73,13 +76,17 @@ impl<'a> Outcome<'a> {
         starts: &[Nanos],
         last: Nanos,
         world: Option<&'a World>,
-        filing: &Filing,
+        filing: Filing,
     ) -> Self {
         let ends = starts.iter().skip(1).copied().chain([last + 1]);
         let steps = Vec::from_iter(starts.iter().zip(ends).map(|(start, end)| *start..end));
-        let workloads =
-            account.workloads.iter().map(|it| (&it.subject, (it, spans::of(it, &steps, account, filing)))).collect();
-        Outcome { account, steps, workloads, world }
+        let finder = FallFinder::new(account, &steps);
+        let mut workloads = BTreeMap::new();
+        for workload in &account.workloads {
+            let falls = if filing == Filing::ByCause { finder.list_falls(workload) } else { Falls::new() };
+            workloads.insert(&workload.subject, (workload, spans::of(workload, &falls, &steps, account, filing)));
+        }
+        Outcome { account, steps, filing, workloads, world }
     }
 
     /// The facts of each step, for a caller without a record of the generated values.
@@ -122,6 +129,11 @@ impl<'a> Outcome<'a> {
     fn settings(&self, workload: &Subject) -> Option<Settings<'a>> {
         Settings::of(self.world?, workload)
     }
+}
+
+/// The index of the period that has an instant.
+fn find_step(steps: &[Range<Nanos>], at: Nanos) -> usize {
+    steps.partition_point(|step| step.start <= at).saturating_sub(1)
 }
 
 /// Whether an object is a part of the cluster itself.

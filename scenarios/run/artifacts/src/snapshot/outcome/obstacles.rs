@@ -4,6 +4,7 @@
 //! Both are left out.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use wavetank_reports::account::{Nanos, Reason, Restart, Wait, WaitCause, Workload};
 
@@ -61,7 +62,7 @@ impl Outcome<'_> {
         }
 
         let is_long = |wait: &Wait| span.period.contains(&wait.from) && wait.time_in(span.period.clone()) >= LONG_WAIT;
-        if span.displaced == 0 && is_settled(workload, span.last()) {
+        if span.count_displaced() == 0 && is_settled(workload, span.last()) {
             let long = workload.waits.iter().filter(|(_, waits)| waits.iter().any(is_long)).map(|(reason, _)| reason);
             let long = long.filter(|reason| !is_probe(reason) && !is_exit(reason));
             facts.extend(long.map(|reason| self.wait(workload, WAITED, reason)));
@@ -131,6 +132,21 @@ pub(super) fn is_flapping(workload: &Workload, at: Nanos) -> bool {
     let earlier = workload.pods.during(first..*changed).filter(|(period, _)| is_settled(workload, period.start));
     let longest = earlier.map(|(period, _)| period.end - period.start).max();
     !is_settled(workload, at) || longest.is_some_and(|longest| at - changed < longest + BRIEF_WAIT)
+}
+
+/// The last instant of a period at which a back-off has ended. Probes have none.
+pub(super) fn find_last_retry(workload: &Workload, period: &Range<Nanos>) -> Option<Nanos> {
+    let waits = workload.waits.iter().filter(|(reason, _)| !is_probe(reason)).flat_map(|(_, waits)| waits);
+    let restarts = workload.restarts.values().flatten().copied();
+    let was_refused = refusal(workload, period.start.saturating_sub(1)).is_some();
+    let creation = workload.created.iter().copied().find(|at| was_refused && period.contains(at));
+    waits.filter_map(|wait| wait.to).chain(restarts).chain(creation).filter(|at| period.contains(at)).max()
+}
+
+/// Whether a container that ends at an instant is OOMKilled. Its restart tells, after a back-off.
+pub(super) fn runs_out_of_memory(workload: &Workload, at: Nanos) -> bool {
+    let mut restarts = workload.restarts.iter().filter(|(restart, _)| is_out_of_memory(restart));
+    restarts.any(|(_, instants)| instants.iter().any(|restart| (at..at + CRASH_LOOP).contains(restart)))
 }
 
 pub(super) fn longest_wait(workload: &Workload, span: &Span) -> Option<String> {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use wavetank_reports::account::{Nanos, Reason, Service, Workload};
 
 use super::spans::{self, Span};
-use super::{Facts, Outcome, SECOND, is_system, obstacles};
+use super::{Facts, Filing, Outcome, SECOND, is_system, obstacles};
 use crate::snapshot::step::{Fact, Severity};
 
 /// Endpoints and the rules of kube-proxy follow their pods within this time.
@@ -24,6 +24,10 @@ impl Outcome<'_> {
                     continue;
                 }
 
+                let emptied = service.ready_endpoints.changes_in(period.start..period.end + 1).last();
+                let cause = emptied.filter(|_| is_empty).and_then(|(at, _)| self.find_step_of_outage(service, *at));
+                let step = cause.map_or(step, |cause| cause.min(step));
+
                 let mut fact = Fact::new(&service.subject, "has endpoints");
                 fact.displaced = self.displaced_behind(service, step);
                 if is_empty {
@@ -39,10 +43,33 @@ impl Outcome<'_> {
         facts
     }
 
-    /// The workloads of a Service, each with its span of a step.
+    /// The workloads of a Service, each with each of its spans of a step.
     pub(super) fn behind(&self, service: &Service, step: usize) -> Vec<(&Workload, &Span)> {
         let workloads = service.workloads.iter().filter_map(|subject| self.workloads.get(subject));
-        workloads.map(|(workload, spans)| spans[step].without_later_losses(workload)).collect()
+        let spans = workloads.flat_map(|(workload, spans)| spans.iter().map(move |span| (*workload, span)));
+        spans
+            .filter(|(_, span)| span.step == step)
+            .map(|(workload, span)| span.without_later_losses(workload))
+            .collect()
+    }
+
+    /// The workloads of a Service, each with the span that has an instant.
+    pub(super) fn find_spans_at(&self, service: &Service, at: Nanos) -> Vec<(&Workload, &Span)> {
+        let workloads = service.workloads.iter().filter_map(|subject| self.workloads.get(subject));
+        let spans = workloads.flat_map(|(workload, spans)| spans.iter().map(move |span| (*workload, span)));
+        spans.filter(|(_, span)| span.period.contains(&at)).collect()
+    }
+
+    /// The step because of which the Service has no pod at an instant. `None` if no workload of it is down.
+    pub(super) fn find_step_of_outage(&self, service: &Service, at: Nanos) -> Option<usize> {
+        let mut step = None;
+        for (workload, span) in self.find_spans_at(service, at) {
+            let mut recent = workload.pods.during(at.saturating_sub(LAG)..at + 1);
+            if recent.any(|(_, pods)| pods.is_short() && pods.available == 0) {
+                step = step.max(Some(span.step));
+            }
+        }
+        step.filter(|_| self.filing == Filing::ByCause)
     }
 
     /// The displaced pods whose absence a Service may feel in a step.
@@ -52,9 +79,10 @@ impl Outcome<'_> {
         let counts = workloads.map(|(workload, spans)| {
             let shortly_before = period.start.saturating_sub(LAG);
             let outlasts = !spans::is_settled(workload, shortly_before);
-            let earlier = spans[..step].iter().find(|span| outlasts && span.period.contains(&shortly_before));
+            let is_earlier = |span: &Span| span.step < step && outlasts && span.period.contains(&shortly_before);
+            let felt = spans.iter().filter(|span| span.step == step || is_earlier(span));
             let recent = spans::displaced(workload, &(shortly_before..period.end));
-            recent.max(spans[step].displaced).max(earlier.map_or(0, |span| span.displaced))
+            felt.map(Span::count_displaced).fold(recent, usize::max)
         });
         counts.sum()
     }

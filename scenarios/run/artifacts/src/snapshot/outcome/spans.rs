@@ -2,30 +2,40 @@
 //!
 //! Whether pods get ready just before or just after the next action is chance. So work that is under way at the end of
 //! a step, and finishes without help, still belongs to that step. What a later step takes away belongs to that one.
+//! What a fault takes away only after further steps belongs to the step of the fault.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use wavetank_reports::account::{Account, Nanos, Pods, Reason, RolloutState, Steps, Workload};
 
+use super::falls::Falls;
 use super::{later_losses, obstacles};
 
-/// Which step gets a loss that happens while the work of an earlier step is under way.
+/// Which step gets a loss, and which losses get a time.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::snapshot) enum Filing {
-    /// The step that has caused it. With the instants of the script's faults.
-    ByCause(Vec<Nanos>),
-    /// The earlier step, as in the formats 3 and 4.
+    /// The step that has caused it.
+    ByCause,
+    /// As in the formats 3 and 4: the step in which it shows, or an earlier one whose work is still under way. Pods
+    /// that are stuck or in a crash loop have no time, and a pod that hangs counts as a cut link.
     UnderEarlierStep,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Span {
+    pub step: usize,
     /// Empty if the work of an earlier step outlasts this one.
     pub period: Range<Nanos>,
-    /// The pods on drained or lost nodes, with those of earlier steps that were not replaced by then.
-    pub displaced: usize,
+    /// The instant from which its times count, so that they leave out the back-off after a repair. `None` if that
+    /// cannot be left out.
+    pub timed_from: Option<Nanos>,
+    /// The pods that had to leave drained or lost nodes, with those of earlier steps that were not replaced by then.
+    removed: usize,
+    /// The same for those that became unavailable with their node. They are removed too, if that lasts.
+    stranded: usize,
     /// If not, it follows [`Filing::UnderEarlierStep`].
-    is_by_cause: bool,
+    pub is_by_cause: bool,
     /// If a later step takes pods before the work of this one has finished: the workload without that loss, and the
     /// span in which the work then finishes.
     spared: Option<Box<(Workload, Span)>>,
@@ -36,6 +46,17 @@ pub(super) struct Span {
 impl Span {
     pub fn last(&self) -> Nanos {
         self.period.end.saturating_sub(1)
+    }
+
+    /// The number of pods that it has lost because of the node that they were on.
+    pub fn count_displaced(&self) -> usize {
+        self.removed.max(self.stranded)
+    }
+
+    /// The pods that the faults of this step have stranded on their nodes within a period.
+    pub fn count_stranded(&self, falls: &Falls, period: Range<Nanos>) -> usize {
+        let own = falls.range(period).filter(|(_, fall)| fall.is_stranded && fall.step == self.step);
+        own.map(|(_, fall)| fall.count).sum()
     }
 
     /// The workload and the span from which the lines of this step are made.
@@ -71,6 +92,23 @@ impl Span {
         (is_stuck && !has_lost_node || obstacles::is_flapping(workload, before)) && !self.has_rollout(workload)
     }
 
+    fn find_start_of_times(&self, workload: &Workload) -> Option<Nanos> {
+        let start = self.period.start;
+        let available = |at| workload.pods.at(at).map(|pods| pods.available);
+        if !self.awaits_retry(workload) {
+            Some(start)
+        } else if !self.is_by_cause {
+            None
+        } else if obstacles::is_flapping(workload, self.last()) {
+            Some(start)
+        } else if is_settled(workload, self.last()) {
+            Some(obstacles::find_last_retry(workload, &self.period).unwrap_or(start))
+        } else {
+            // If no pod has come back, the trouble has lasted for the whole span.
+            (available(self.last()) <= available(start - 1)).then_some(start)
+        }
+    }
+
     /// How much of a period with only `available` pods is not counted for the step before.
     pub fn measure_own_time(&self, period: Range<Nanos>, available: i64) -> Nanos {
         match &self.earlier_pods {
@@ -83,51 +121,77 @@ impl Span {
         template_changes(workload, self.last()) > template_changes(workload, self.period.start.saturating_sub(1))
     }
 
-    /// The same span with another end. `displaced` must have only the pods of earlier steps so far.
-    fn end_at(&self, workload: &Workload, end: Nanos) -> Span {
+    /// The same span with another end. It must have counted only the displaced pods of earlier steps so far.
+    fn end_at(&self, workload: &Workload, falls: &Falls, end: Nanos) -> Span {
         let period = self.period.start..end;
-        Span { displaced: self.displaced + displaced(workload, &period), period, ..self.clone() }
+        let removed = self.removed + displaced(workload, &period);
+        let stranded = self.stranded + self.count_stranded(falls, period.clone());
+        let span = Span { removed, stranded, period, ..self.clone() };
+        Span { timed_from: span.find_start_of_times(workload), ..span }
     }
 }
 
-pub(super) fn of(workload: &Workload, steps: &[Range<Nanos>], account: &Account, filing: &Filing) -> Vec<Span> {
+/// The spans in the order of time.
+pub(super) fn of(
+    workload: &Workload,
+    falls: &Falls,
+    steps: &[Range<Nanos>],
+    account: &Account,
+    filing: Filing,
+) -> Vec<Span> {
     let end_of_run = steps.last().map_or(0, |step| step.end);
+    let is_by_cause = filing == Filing::ByCause;
+    let turns = list_turns(steps, falls);
     let mut spans: Vec<Span> = Vec::new();
-    for step in steps {
-        let start = spans.last().map_or(step.start, |span| span.period.end);
-        let earlier = spans.last().filter(|span| !is_settled(workload, span.last())).map_or(0, |span| span.displaced);
-        let is_by_cause = matches!(filing, Filing::ByCause(_));
+    for (index, (start, step)) in turns.iter().copied().enumerate() {
+        let start = spans.last().map_or(start, |span| span.period.end);
+        let period = start..turns.get(index + 1).map_or(end_of_run, |(next, _)| *next).max(start);
+        let unfinished = spans.last().filter(|span| !is_settled(workload, span.last()));
+        let (removed, stranded) = unfinished.map_or((0, 0), |span| (span.removed, span.stranded));
         let before = spans.iter().rfind(|span| !span.period.is_empty());
         let earlier_pods = before.and_then(|span| span.spared.as_ref()).map(|spared| spared.0.pods.clone());
-        let period = start..step.end.max(start);
-        let own = Span { period, displaced: earlier, is_by_cause, spared: None, earlier_pods };
-        let find_end =
-            |workload: &Workload| finish(workload, &own, account).filter(|at| *at < end_of_run).map(|at| at + 1);
+        let own = Span { step, period, timed_from: None, removed, stranded, is_by_cause, spared: None, earlier_pods };
 
-        let losses = match filing {
-            Filing::ByCause(faults) if !own.period.is_empty() && !is_settled(workload, own.last()) => {
-                later_losses::find(workload, &own.period, faults)
-            }
-            _ => BTreeMap::new(),
+        let end_at = |workload: &Workload, end: Nanos| own.end_at(workload, falls, end);
+        let has_stranded = own.count_stranded(falls, own.period.clone()) > 0;
+        let find_end = |workload: &Workload| {
+            finish(workload, &own, has_stranded, account).filter(|at| *at < end_of_run).map(|at| at + 1)
         };
+
+        let is_under_way = is_by_cause && !own.period.is_empty() && !is_settled(workload, own.last());
+        let losses = if is_under_way { later_losses::find(workload, &own, falls) } else { BTreeMap::new() };
         let Some(first_loss) = losses.keys().next().copied() else {
-            spans.push(own.end_at(workload, find_end(workload).unwrap_or(own.period.end)));
+            spans.push(end_at(workload, find_end(workload).unwrap_or(own.period.end)));
             continue;
         };
 
-        let cut = steps[steps.partition_point(|step| step.start <= first_loss) - 1].start;
+        let cut = turns[turns.partition_point(|(start, _)| *start <= first_loss) - 1].0.max(own.period.end);
         let spared = later_losses::leave_out(workload, &losses, &own.period, cut);
         spans.push(match find_end(&spared) {
             Some(end) if end > first_loss => {
-                let whole = own.end_at(&spared, end);
-                Span { spared: Some(Box::new((spared, whole))), ..own.end_at(workload, cut) }
+                let whole = end_at(&spared, end);
+                Span { spared: Some(Box::new((spared, whole))), ..end_at(workload, cut) }
             }
             // A loss after the work has finished changes nothing.
-            Some(end) => own.end_at(workload, find_end(workload).filter(|real| *real <= first_loss).unwrap_or(end)),
-            None => own.end_at(workload, own.period.end),
+            Some(end) => end_at(workload, find_end(workload).filter(|real| *real <= first_loss).unwrap_or(end)),
+            None => end_at(workload, own.period.end),
         });
     }
     spans
+}
+
+/// The instants from which the workload's time belongs to a step, each with that step. A step has another turn if one
+/// of its faults takes its first pod during a later step.
+fn list_turns(steps: &[Range<Nanos>], falls: &Falls) -> Vec<(Nanos, usize)> {
+    let mut turns = Vec::from_iter(steps.iter().map(|step| step.start).zip(0..));
+    let mut faults = BTreeSet::new();
+    for (at, fall) in falls.range(..steps.last().map_or(0, |step| step.end)) {
+        let place = turns.partition_point(|(start, _)| start <= at);
+        if faults.insert(fall.began) && turns[..place].last().is_some_and(|(_, step)| *step != fall.step) {
+            turns.insert(place, (*at, fall.step));
+        }
+    }
+    turns
 }
 
 /// Whether it has the pods that it should have, or has done its work.
@@ -177,12 +241,12 @@ pub(super) fn count_on_lost_nodes(workload: &Workload, period: Range<Nanos>) -> 
 }
 
 /// When the work finishes that is under way at the end of a span; `None` if there is none, or if it needs help.
-fn finish(workload: &Workload, span: &Span, account: &Account) -> Option<Nanos> {
+fn finish(workload: &Workload, span: &Span, has_stranded: bool, account: &Account) -> Option<Nanos> {
     let period = &span.period;
     let last = period.clone().next_back().filter(|last| !is_settled(workload, *last))?;
     let attempts = workload.created.iter().chain(workload.refusals.values().flatten());
     let has_begun = attempts.copied().chain(removals(workload)).any(|at| period.contains(&at));
-    if !has_begun || span.is_stuck_until(workload, period.end) {
+    if !(has_begun || has_stranded) || span.is_stuck_until(workload, period.end) {
         return None;
     }
 

@@ -78,7 +78,7 @@ impl Outcome<'_> {
         let has_waited = |since: Nanos| since + HANGING < self.account.end || traffic.lost.is_empty();
         let all = traffic.unanswered.filter(|all| has_waited(all.since))?;
         let step = self.step_at(all.since);
-        let cause = all.cause.map(|cause| format!(": {cause}")).unwrap_or_default();
+        let cause = self.name_cause(all.cause).map(|cause| format!(": {cause}")).unwrap_or_default();
 
         let mut fact = Fact::new(subject(traffic), format!("requests get no answer{cause}"));
         fact.severity = Severity::LostRequests;
@@ -119,7 +119,7 @@ impl Outcome<'_> {
 
         let Some(service) = service else { return Some(fact) };
         let behind = self.behind(service, step);
-        if behind.iter().any(|(workload, span)| span.awaits_retry(workload)) {
+        if behind.iter().any(|(_, span)| span.timed_from.is_none()) {
             fact.times = None;
         } else if times != Times::default() {
             let disturbed = self.disturbed(service, step);
@@ -140,8 +140,10 @@ impl Outcome<'_> {
             }
         }
 
-        let has_crash_loop = behind.iter().any(|(workload, span)| obstacles::is_flapping(workload, span.last()));
-        if (has_crash_loop || is_race(&fact))
+        let has_back_off = behind
+            .iter()
+            .any(|(workload, span)| obstacles::is_flapping(workload, span.last()) || span.awaits_retry(workload));
+        if (has_back_off || is_race(&fact))
             && let Some(times) = &mut fact.times
         {
             times.set_share(None);

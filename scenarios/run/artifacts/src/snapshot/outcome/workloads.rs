@@ -3,17 +3,18 @@
 
 use wavetank_reports::account::{Nanos, Pods, Reason, RolloutState, Workload};
 
+use super::shortage::{Shortage, measure_shortage};
 use super::spans::{self, Span, is_settled, latest};
 use super::{Facts, Outcome, is_system, obstacles, with_remark};
 use crate::snapshot::step::{Fact, Severity};
-use crate::snapshot::times::{Times, Trouble};
+use crate::snapshot::times::Times;
 
 impl Outcome<'_> {
     pub(super) fn of_workloads(&self) -> Facts {
         let mut facts = Facts::new();
         for (workload, spans) in self.workloads.values() {
             let mut known = Vec::new();
-            for (step, span) in spans.iter().enumerate().filter(|(_, span)| !span.period.is_empty()) {
+            for span in spans.iter().filter(|span| !span.period.is_empty()) {
                 let (workload, span) = span.without_later_losses(workload);
                 let mut line = self.pods_in(workload, span);
                 let waits = self.waits(workload, span);
@@ -28,8 +29,8 @@ impl Outcome<'_> {
                 }
 
                 // Which of the cluster's own pods a drain moves is no outcome of the user's manifests.
-                if !is_system(&workload.subject) || span.displaced == 0 {
-                    facts.extend(line.into_iter().chain(found).map(|fact| (step, fact)));
+                if !is_system(&workload.subject) || span.count_displaced() == 0 {
+                    facts.extend(line.into_iter().chain(found).map(|fact| (span.step, fact)));
                 }
             }
         }
@@ -52,11 +53,18 @@ impl Outcome<'_> {
         let is_helper = is_system(&workload.subject) && workload.subject.kind == "Pod" && is_settled;
         // A single pod on a drained node is always missing for a while, so only the length of that time is worth a
         // line.
-        let is_routine = !has_changed && desired == 1 && is_evicted(workload, span);
-        let times = if is_looping || span.awaits_retry(workload) { None } else { measure_shortage(workload, span) };
+        let is_drained = !has_changed && desired == 1 && is_evicted(workload, span);
+        let shortage = measure_shortage(workload, span, is_looping);
+        let times = shortage.map(Shortage::round);
+        // So is the time for which an earlier loss goes on.
+        let goes_on = span.is_by_cause
+            && !has_changed
+            && dip.is_none()
+            && shortage.is_some_and(|shortage| is_looping || !is_settled && shortage.short > 0);
+        let is_routine = is_drained || goes_on;
         let is_silent =
-            is_system(&workload.subject) || is_routine && (times.is_none() || workload.subject.is_per_node());
-        if is_helper || !has_changed && (dip.is_none() || is_silent) {
+            is_system(&workload.subject) || is_drained && (times.is_none() || workload.subject.is_per_node());
+        if is_helper || !has_changed && (dip.is_none() && !goes_on || is_silent) {
             return None;
         }
 
@@ -70,7 +78,7 @@ impl Outcome<'_> {
         }
 
         let mut fact = Fact::new(&workload.subject, text);
-        fact.displaced = if workload.subject.is_per_node() { 0 } else { span.displaced };
+        fact.displaced = if workload.subject.is_per_node() { 0 } else { span.count_displaced() };
         fact.may_be_added = !is_system(&workload.subject) || workload.pods.at(0).is_none();
         fact.remarks = self.remarks(workload, span, dip.or(kept));
         fact.is_outage = dip == Some(0) && desired > 1;
@@ -202,42 +210,4 @@ fn dip(workload: &Workload, span: &Span) -> Option<i64> {
 
     let below_desired = after_losses.iter().filter(|pods| pods.desired.is_none() || pods.is_short());
     below_desired.map(|pods| pods.available).min().filter(|fewest| *fewest < last.desired.unwrap_or(last.available))
-}
-
-/// How long pods were missing after a loss, also one of an earlier step. A start and a scale-up are no losses.
-fn measure_shortage(workload: &Workload, span: &Span) -> Option<Times> {
-    let changes = workload.pods.changes_in(0..span.period.end);
-    let is_deleted = workload.rollout.at(span.last()).is_some_and(|rollout| rollout.state == RolloutState::Deleted);
-    if workload.subject.kind == "Job" || is_deleted || changes.last()?.1.desired.is_none() {
-        return None;
-    }
-    let earlier = &changes[..changes.partition_point(|(at, _)| *at <= span.period.start)];
-    let since = earlier.iter().rfind(|(_, pods)| !pods.is_short()).map_or(0, |(at, _)| *at);
-
-    let node_losses = span.list_node_losses(workload);
-    let mut before: Option<&Pods> = None;
-    let mut has_lost = false;
-    let mut short = 0;
-    let mut down = 0;
-    for (period, pods) in workload.pods.during(since..span.period.end) {
-        let lost_since = if !pods.is_short() {
-            None
-        } else if has_lost || before.is_some_and(|before| pods.available < before.available) {
-            Some(period.start)
-        } else {
-            node_losses.range(period.clone()).next().map(|(at, _)| *at)
-        };
-        has_lost = lost_since.is_some();
-        before = Some(pods);
-        if let Some(lost_since) = lost_since {
-            let time = span.measure_own_time(lost_since.max(span.period.start)..period.end, pods.available);
-            short += time;
-            down += if pods.available == 0 { time } else { 0 };
-        }
-    }
-
-    let mut times = Times::default();
-    times.set(Trouble::Short, short);
-    times.set(Trouble::Down, down);
-    Some(times)
 }
