@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
-use artifacts::writer::{self, Batch};
+use artifacts::writer::{self, Audience, Batch};
 use diagnostics::PathText;
 use figures::chart_request::{FigureRequest, is_numbered};
 use figures::film_request::{self, ARCHITECTURE, Output};
@@ -46,13 +46,13 @@ pub(super) fn write(
     for (path, output) in paths.iter().zip(&wanted) {
         let mut written = Vec::new();
         if files.has_frames || files.paths.is_empty() {
-            let mut batch = Batch::beside(path);
+            let mut batch = Batch::beside(path, Audience::PUBLIC);
             for (file, name) in output.names(&film).iter().enumerate() {
                 written.push(batch.add(name, output.draw(&film, file)?)?);
             }
             batch.finish()?;
         } else {
-            writer::write(path, output.draw(&film, 0)?)?;
+            writer::write(path, output.draw(&film, 0)?, &Audience::PUBLIC)?;
             written.push(path.clone());
         }
 

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use artifacts::{Output, Place, Source, Written, writer};
+use artifacts::writer::{self, Audience};
+use artifacts::{Output, Place, Source, Written};
 use change::Proposal;
 use change::manifest::subject;
 use check::both_sides::BothSides;
@@ -19,7 +20,7 @@ use check::survey::CheckError;
 use clap::{Args, ValueEnum};
 use diagnostics::PathText;
 use inputs::files::{PROJECT_FILE, UserFiles};
-use inputs::render::{Commands, Rendered, hide_credentials};
+use inputs::render::{Commands, Rendered, hide_in_urls, make_mask};
 use simulation::duration::{self, Nanos};
 use simulation::number::counted;
 use simulation::project::ProjectFile;
@@ -442,9 +443,9 @@ fn write(
         report::sarif(review, first),
         review.worst.patch().yaml(),
     ];
-    let mut output = Output::open(&Place::folder(out.to_owned()), FILES)?;
+    let mut output = Output::open(&Place::folder(out.to_owned()), FILES, Audience::Others(make_mask()))?;
     for (name, content) in FILES.files.iter().zip(contents).filter(|(_, content)| !content.is_empty()) {
-        output.add(name, |out| out.write_all(hide_credentials(&content).as_bytes()));
+        output.add(name, |out| out.write_all(hide_in_urls(&content).as_bytes()));
     }
     Ok(output.finish())
 }
@@ -457,7 +458,7 @@ fn accept(review: &Review, reason: &str, project: &ProjectFile) -> Result<(), Co
     }
 
     let (path, text) = project.with_exceptions(&exceptions)?;
-    writer::update(&path, text)?;
+    writer::update(&path, text, &Audience::Author)?;
     let shown = path.strip_prefix(".").unwrap_or(&path).to_text();
     write_stderr(&format!("added {} to {shown}", counted(exceptions.len(), "exception")));
     Ok(())

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use artifacts::stored::Stored;
-use artifacts::writer::{self, Batch};
+use artifacts::writer::{self, Audience, Batch};
 use diagnostics::PathText;
 use figures::chart_request::FigureRequest;
 use figures::offers::Offers;
@@ -31,10 +31,10 @@ pub(super) fn write_page(
 
     let mut written = named.to_vec();
     for path in named {
-        writer::write(path, &page)?;
+        writer::write(path, &page, &Audience::PUBLIC)?;
     }
     if named.is_empty() {
-        let mut batch = Batch::new(run.folder());
+        let mut batch = Batch::new(run.folder(), Audience::PUBLIC);
         written.push(batch.add(FILE, &page)?);
         batch.finish()?;
     }

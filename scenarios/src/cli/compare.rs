@@ -3,9 +3,11 @@
 use std::path::PathBuf;
 
 use artifacts::charts;
+use artifacts::writer::Audience;
 use artifacts::{Output, Place, Source, Written};
 use diagnostics::PathText;
 use figures::chart_request::{Picture, named_scenes};
+use private_text::Mask;
 use script::{MistakeKind, Mistakes, Options, Purpose, Unwatched};
 use serde_json::{Value, json};
 use simulation::measures;
@@ -73,6 +75,7 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
     let mut assumptions = Assumptions::default();
     let mut mistakes = Mistakes::default();
     let mut failed_commands = Vec::new();
+    let mut mask = Mask::NONE;
     for (name, options) in variants {
         let mut variant = Variant { name, runs: Vec::new() };
         let seeds =
@@ -99,6 +102,11 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
                     failed_commands.push(mistake);
                 }
             }
+            // The value that is varied may be a password.
+            if run.mask().hide(&variant.name) != variant.name {
+                variant.name = format!("(hidden {})", comparison.variants.len() + 1);
+            }
+            mask = Mask::union([&mask, run.mask()]);
             mistakes.add_run(&run.steps);
             assumptions.extend(run.notices.assumptions.all().iter().cloned());
             let has_timeline = !session.world().setup().only_scheduler;
@@ -131,7 +139,7 @@ pub(super) fn compare(args: &CompareArgs) -> CommandResult {
     comparison.scene(&theme).find_missing_glyphs(&mut missing_glyphs);
     drawn.iter().for_each(|drawn| drawn.scene.find_missing_glyphs(&mut missing_glyphs));
     missing_glyphs.sentences().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
-    let written = write(&comparison, drawn.as_ref(), &place, &theme)?;
+    let written = write(&comparison, drawn.as_ref(), &place, &theme, mask)?;
     if !args.json {
         print(&written.files.iter().map(|path| format!("written  {}\n", path.to_text())).collect::<String>());
     }
@@ -178,6 +186,7 @@ fn variants(args: &CompareArgs) -> Result<Vec<(String, Options)>, CommandError> 
         for value in values {
             let mut options = options.clone();
             options.settings.push((setting.clone(), value.clone()));
+            options.varied.push(setting.clone());
             let name = if name.is_empty() { value.clone() } else { format!("{name} {value}") };
             variants.push((name, options));
         }
@@ -205,6 +214,7 @@ fn write(
     runs: Option<&Figure>,
     place: &Place,
     theme: &Theme,
+    mask: Mask,
 ) -> Result<Written, CommandError> {
     let failed = |error: wavetank_reports::ReportError| error.to_string();
     let files = [
@@ -220,7 +230,7 @@ fn write(
         files.extend(scenes.map(|(name, scene)| (name, picture.draw(scene))));
     }
 
-    let mut output = Output::open(place, COMPARE)?;
+    let mut output = Output::open(place, COMPARE, Audience::Others(mask))?;
     for (name, content) in files {
         match content {
             Ok(bytes) => output.add(&name, |out| out.write_all(&bytes)),

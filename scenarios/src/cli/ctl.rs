@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::{self, Readers};
+use artifacts::writer::{self, Audience, Readers};
 use clap::{Args, Subcommand};
 use diagnostics::{PathText, Place};
 
@@ -131,7 +131,7 @@ fn kubeconfig() -> PathBuf {
 
 /// Writes a new file as a whole; returns a line about it.
 fn write(path: &Path, text: &str) -> Result<String, CommandError> {
-    writer::create(path, text, Readers::Owner)?;
+    writer::create(path, text, Readers::Owner, &Audience::Author)?;
     Ok(format!("saved; a script can start from this state with cluster(#{{ from: {:?} }})", path.to_text()))
 }
 

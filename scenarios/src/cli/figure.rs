@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use artifacts::files;
-use artifacts::writer::{self, Batch};
+use artifacts::writer::{self, Audience, Batch};
 use clap::{Args, value_parser};
 use diagnostics::PathText;
 use figures::chart_request::{FigureRequest, Picture, named_scenes};
@@ -73,10 +73,10 @@ pub(super) fn write(figure: &Figure, path: &Path, picture: Picture, is_named: bo
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let mut written: Vec<PathBuf> = Vec::new();
     if is_named && figure.steps.is_empty() {
-        writer::write(path, picture.draw(&figure.scene)?)?;
+        writer::write(path, picture.draw(&figure.scene)?, &Audience::PUBLIC)?;
         written.push(path.to_owned());
     } else {
-        let mut batch = Batch::beside(path);
+        let mut batch = Batch::beside(path, Audience::PUBLIC);
         for (name, scene) in named_scenes(figure, &name) {
             written.push(batch.add(&name, picture.draw(scene)?)?);
         }

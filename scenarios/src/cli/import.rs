@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::{self, Readers};
+use artifacts::writer::{self, Audience, Readers};
 use clap::Args;
 use diagnostics::PathText;
 use import::{SAVE_COMMAND, Saved};
@@ -94,7 +94,7 @@ fn write_script(path: &Path, files: &[PathBuf]) -> Result<(), CommandError> {
         "cluster(#{{ from: {} }});\n\nkubectl(\"get nodes\");\nkubectl(\"get pods -A\");\n",
         question::list(&names)
     );
-    Ok(writer::create(path, text, Readers::Usual)?)
+    Ok(writer::create(path, text, Readers::Usual, &Audience::Author)?)
 }
 
 /// The number of objects of each kind.

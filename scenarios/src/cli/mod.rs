@@ -233,7 +233,7 @@ fn run_and_report(command: Command) -> u8 {
 }
 
 fn run_command(command: Command) -> CommandResult {
-    // The transcripts of lessons stay as their authors have written them.
+    // These commands print their report, usually into a log of CI that others read.
     if matches!(
         command,
         Command::Check(_) | Command::WhatIf(_) | Command::Import(_) | Command::Fetch(_) | Command::New(_)

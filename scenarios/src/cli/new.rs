@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::{self, Readers};
+use artifacts::writer::{self, Audience, Readers};
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
 use diagnostics::{Diagnostic, PathText};
@@ -230,7 +230,7 @@ fn create(name: &Path, from: Option<&Script>) -> Result<PathBuf, CommandError> {
     }
 
     let text = text(from, &path_word(Path::new(&format!("{stem}.{ending}"))));
-    writer::create(&path, text, Readers::Usual)?;
+    writer::create(&path, text, Readers::Usual, &Audience::PUBLIC)?;
     Ok(path)
 }
 
@@ -240,12 +240,12 @@ fn create_project(folder: &Path) -> Result<PathBuf, CommandError> {
     if path.symlink_metadata().is_ok() {
         return Err(CommandError::user(format!("{} exists already and is left as it is", path.to_text())));
     }
-    writer::create(&path, simulation::project::STARTER, Readers::Usual)?;
+    writer::create(&path, simulation::project::STARTER, Readers::Usual, &Audience::PUBLIC)?;
 
     let definitions = folder.join(DEFINITIONS);
     match definitions.exists() {
-        true => writer::update(&definitions, script::reference::definitions())?,
-        false => writer::create(&definitions, script::reference::definitions(), Readers::Usual)?,
+        true => writer::update(&definitions, script::reference::definitions(), &Audience::PUBLIC)?,
+        false => writer::create(&definitions, script::reference::definitions(), Readers::Usual, &Audience::PUBLIC)?,
     }
     Ok(path)
 }

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use artifacts::{Written, files, writer};
+use artifacts::writer::{self, Audience};
+use artifacts::{Written, files};
 use diagnostics::PathText;
 use page::{Command, Directive, Page, Place, Step};
+use private_text::Mask;
 use script::PageRun;
 use script::page::{Form, Outcome};
 use simulation::web::WebError;
@@ -29,22 +31,30 @@ pub(super) fn has_nothing_to_run(text: &str) -> bool {
 }
 
 /// Writes the report and, with `update`, the page; adds what was written to the files of the run.
-pub(super) fn write(run: &PageRun, path: &Path, report: Option<&Path>, update: bool, written: &mut Written) {
+pub(super) fn write(
+    run: &PageRun,
+    mask: &Mask,
+    path: &Path,
+    report: Option<&Path>,
+    update: bool,
+    written: &mut Written,
+) {
     let mut add = |path: &Path, result: Result<bool, CommandError>| match result {
         Ok(true) => written.files.push(path.to_path_buf()),
         Ok(false) => {}
         Err(problem) => written.problems.push(problem.to_string()),
     };
     if let Some(report) = report {
-        add(report, writer::write(report, run.report()).map(|()| true).map_err(CommandError::from));
+        let result = writer::write(report, run.report(), &Audience::Others(mask.clone()));
+        add(report, result.map(|()| true).map_err(CommandError::from));
     }
     if update {
-        add(path, write_outputs(run, path));
+        add(path, write_outputs(run, mask, path));
     }
 }
 
 /// Writes the outputs into the page; false if it has them already.
-pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandError> {
+pub(super) fn write_outputs(run: &PageRun, mask: &Mask, path: &Path) -> Result<bool, CommandError> {
     let cannot = |why: CommandError| why.with_context(format!("cannot update the lesson {}", path.to_text()));
     check_updatable(path)?;
     for (_, command, why) in in_doubt(run) {
@@ -59,7 +69,7 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandE
     }
     if !run.page.origins.is_empty() {
         let script = super::mix_ups::read_script(path)?;
-        let (page, outputs) = with_outputs(run, &script.text).map_err(cannot)?;
+        let (page, outputs) = with_outputs(run, mask, &script.text).map_err(cannot)?;
         let edits = page::edits(&page, &outputs, &run.list_generated());
         return page_sources::write(&script.folder, &page.origins, &edits, &renamed(&page, run)).map_err(cannot);
     }
@@ -68,12 +78,12 @@ pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandE
         .map_err(|_| cannot(CommandError::user("it is not text in UTF-8; save it as UTF-8")))?;
     // The file is not decoded, because it keeps its byte-order mark and its line ends.
     let (mark, body) = text.split_at(text.len() - text.trim_start_matches('\u{feff}').len());
-    let (page, outputs) = with_outputs(run, body).map_err(cannot)?;
+    let (page, outputs) = with_outputs(run, mask, body).map_err(cannot)?;
     let new = format!("{mark}{}", page::update(&page, &outputs, &run.list_generated()));
     if new == text {
         return Ok(false);
     }
-    writer::update(path, new).map(|()| true).map_err(|error| cannot(error.into()))
+    writer::update(path, new, &Audience::PUBLIC).map(|()| true).map_err(|error| cannot(error.into()))
 }
 
 /// The outputs for which the page has no place, and what to do about it, as a phrase.
@@ -101,7 +111,7 @@ pub(super) fn check_updatable(path: &Path) -> Result<(), CommandError> {
 }
 
 /// A page with the names of its run, and the outputs that are to be written into it.
-fn with_outputs(run: &PageRun, text: &str) -> Result<(Page, Vec<(usize, String)>), CommandError> {
+fn with_outputs(run: &PageRun, mask: &Mask, text: &str) -> Result<(Page, Vec<(usize, String)>), CommandError> {
     let parsed = |text: &str| Page::parse(text).map_err(|_| CommandError::user("it has changed during the run"));
     let page = parsed(text)?;
     if !page.commands().map(|command| &command.text).eq(run.page.commands().map(|command| &command.text)) {
@@ -115,7 +125,7 @@ fn with_outputs(run: &PageRun, text: &str) -> Result<(Page, Vec<(usize, String)>
         let of_block = command.shown.as_ref().map_or(1, |shown| shown.commands.max(1));
         run.has_whole_output(*number, command) && !unknown.iter().any(|at| (*at..at + of_block).contains(number))
     });
-    let outputs = ran.filter_map(|(number, _)| Some((number, run.outcomes.get(&number)?.output.clone())));
+    let outputs = ran.filter_map(|(number, _)| Some((number, mask.hide(&run.outcomes.get(&number)?.output))));
     Ok((page, outputs.collect()))
 }
 

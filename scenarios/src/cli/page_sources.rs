@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use artifacts::writer;
+use artifacts::writer::{self, Audience};
 use page::{Edit, Origins};
 use script::page::Form;
 
@@ -55,7 +55,7 @@ pub(super) fn write(
         changed.extend((new != old).then_some((path, new)));
     }
     let has_changed = !changed.is_empty();
-    changed.into_iter().try_for_each(|(path, new)| writer::update(&path, new))?;
+    changed.into_iter().try_for_each(|(path, new)| writer::update(&path, new, &Audience::PUBLIC))?;
     Ok(has_changed)
 }
 

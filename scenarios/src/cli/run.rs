@@ -313,7 +313,7 @@ fn keep(run: &Run, took: Duration, args: &RunArgs, prepared: &Prepared) -> u8 {
     if let Some(page) = &run.page {
         let report = args.output.as_deref().filter(|earlier| signal.is_none() || !earlier.is_file());
         let update = args.update && signal.is_none() && run.crash().is_none();
-        page::write(page, &args.script, report, update, &mut written);
+        page::write(page, run.mask(), &args.script, report, update, &mut written);
     }
     drawings.warnings().iter().for_each(|warning| write_stderr(&format!("warning: {warning}")));
     let happened = drawings.summarize(run);

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use artifacts::writer::Audience;
 use artifacts::{Output, Place, Source, TRACE, check_folder};
 use clap::Args;
 use diagnostics::Hint;
@@ -207,7 +208,7 @@ fn keep(outcome: &Outcome, options: &Options, folder: &Path) -> CommandResult {
     for step in &plan.steps {
         text += &format!("[{:>9.3}s] {:<18} {:?}\n", step.at as f64 / 1e9, step.name(), step.action);
     }
-    let mut output = Output::open(&Place::folder(folder.join(format!("seed-{seed}"))), SWARM)?;
+    let mut output = Output::open(&Place::folder(folder.join(format!("seed-{seed}"))), SWARM, Audience::PUBLIC)?;
     output.add("plan.txt", |out| out.write_all(text.as_bytes()));
     let alone = Options { renewals: false, ..options.clone() };
     if let (_, Some(session)) = run_kept(seed, &alone) {

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use artifacts::Written;
 use indicatif::{ProgressBar, ProgressStyle};
-use inputs::render::{WithheldMessage, hide_credentials, take_withheld_messages};
+use inputs::render::{WithheldMessage, hide_in_urls, make_mask, take_withheld_messages};
 use script::{Mistake, Run, Watcher, describe_mistakes};
 use simulation::duration;
 use simulation::number::with_commas;
@@ -79,7 +79,10 @@ pub(super) fn start_hiding_credentials() {
 }
 
 fn filter(text: &str) -> Cow<'_, str> {
-    if HIDES_CREDENTIALS.load(Ordering::Relaxed) { hide_credentials(text).into() } else { text.into() }
+    if !HIDES_CREDENTIALS.load(Ordering::Relaxed) {
+        return text.into();
+    }
+    make_mask().hide_in_file(&hide_in_urls(text)).into_owned().into()
 }
 
 /// Prints notes and errors about written files to standard error; returns the exit code.

@@ -5,7 +5,7 @@ mod shrink;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use artifacts::writer;
+use artifacts::writer::{self, Audience};
 use check::shrink::VERB as SHRINK;
 use clap::Args;
 use diagnostics::{PathText, Place};
@@ -353,7 +353,7 @@ fn ask(args: &WhatIfArgs, cluster: &Cluster, asked: &Asked, before: Option<&str>
     }
     match (&args.save_patch, best) {
         (Some(path), Some(best)) => {
-            writer::write(path, best.patch.yaml())?;
+            writer::write(path, best.patch.yaml(), &Audience::Author)?;
         }
         (Some(path), None) => {
             write_stderr(&format!("warning: there is no remedy, so {} is not written", path.to_text()))
@@ -424,7 +424,7 @@ fn draw(chart: Option<&Chart>, path: &Path) -> Result<(), CommandError> {
         false => series::svg(chart, &theme).map(String::into_bytes),
     };
     let bytes = drawn.map_err(|error| CommandError::from(error).at(Place::file(path)))?;
-    Ok(writer::write(path, bytes)?)
+    Ok(writer::write(path, bytes, &Audience::Others(inputs::render::make_mask()))?)
 }
 
 #[cfg(test)]

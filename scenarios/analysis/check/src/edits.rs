@@ -15,7 +15,19 @@ use crate::changed_lines::{ChangedLines, Clues};
 use crate::places::{Place, Places};
 
 /// The values below these keys may be secret, so a report only says that they have changed.
-const PRIVATE: [&str; 8] = ["data", "stringData", "binaryData", "env", "command", "args", "annotations", "httpHeaders"];
+const PRIVATE: [&str; 11] = [
+    "data",
+    "stringData",
+    "binaryData",
+    "env",
+    "command",
+    "args",
+    "annotations",
+    "httpHeaders",
+    "headers",
+    "queryParams",
+    "requestHeaderModifier",
+];
 /// The kinds whose other fields are known to be no secrets.
 const QUOTED: [&str; 9] = [
     "Deployment",

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use artifacts::writer;
+use artifacts::writer::{self, Audience};
 use clap::Parser;
 use diagnostics::PathText;
 use wavetank_engine::profiles::NAMES;
@@ -38,7 +38,7 @@ impl Question {
 
     fn ask_here(self, size: usize, flag: Option<&str>) -> Result<f64, CommandError> {
         // A project around the folder must not change what is measured.
-        writer::write(Path::new(inputs::files::PROJECT_FILE), "")?;
+        writer::write(Path::new(inputs::files::PROJECT_FILE), "", &Audience::Author)?;
         let line = match self {
             Question::Check => format!("wavetank check {}", write_deployments(size)?),
             Question::Upgrade => {
@@ -74,7 +74,8 @@ fn write_profile_flag(profile: &str) -> Result<String, CommandError> {
 
 /// Returns the words that name this cluster.
 fn write_deployments(nodes: usize) -> Result<String, CommandError> {
-    writer::write(Path::new("apps.yaml"), (1..=nodes * 23 / 5).map(deployment).collect::<String>())?;
+    let text = String::from_iter((1..=nodes * 23 / 5).map(deployment));
+    writer::write(Path::new("apps.yaml"), text, &Audience::Author)?;
     Ok(format!("apps.yaml --nodes {nodes}"))
 }
 
@@ -135,7 +136,7 @@ metadata: {{name: {name}}}
 spec: {{maxUnavailable: 1, selector: {{matchLabels: {{app: {name}}}}}}}
 "
         );
-        writer::write(&Path::new(folder).join(name + ".yaml"), text)?;
+        writer::write(&Path::new(folder).join(name + ".yaml"), text, &Audience::Author)?;
     }
     Ok(folder)
 }

@@ -1,6 +1,6 @@
 use std::path::Path;
 
-use artifacts::writer::Batch;
+use artifacts::writer::{Audience, Batch};
 use artifacts::{Output, RUN};
 use check::survey::CheckError;
 use figures::chart_request::ChartError;
@@ -86,11 +86,11 @@ fn a_panic_while_a_file_is_written_is_a_crash_and_a_full_disk_is_not() {
 
     for (fill, code) in cases {
         let folder = tempfile::tempdir().unwrap();
-        let mut output = Output::open(&artifacts::Place::folder(folder.path().into()), RUN).unwrap();
+        let mut output = Output::open(&artifacts::Place::folder(folder.path().into()), RUN, Audience::PUBLIC).unwrap();
         output.add("a.svg", fill);
         assert_eq!(terminal::report(&output.finish()), code);
 
-        let error = Batch::beside(&folder.path().join("a.md")).fill("b.svg", fill).unwrap_err();
+        let error = Batch::beside(&folder.path().join("a.md"), Audience::PUBLIC).fill("b.svg", fill).unwrap_err();
         assert_eq!(CommandError::from(error).kind.exit_code(), code);
     }
 }

@@ -7,7 +7,7 @@ use ::book::deck::{self, Deck};
 use ::book::review;
 use artifacts::lesson::{Lesson, Part};
 use artifacts::stored::Stored;
-use artifacts::writer::{self, Batch};
+use artifacts::writer::{self, Audience, Batch};
 use diagnostics::PathText;
 use figures::chart_request::DefaultPictures;
 use wavetank_reports::export::markdown::Picture;
@@ -53,7 +53,7 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
         ));
     }
     if is_pdf {
-        writer::write(&path, pdf(&deck)?)?;
+        writer::write(&path, pdf(&deck)?, &Audience::PUBLIC)?;
         return Ok(vec![path]);
     }
 
@@ -66,7 +66,7 @@ pub(super) fn slides(run: &Stored, named: Option<&Path>, fonts: &[PathBuf]) -> R
     };
     let marp = deck.marp(&address)?;
 
-    let mut batch = Batch::beside(&place).recognising(deck::is_unchanged);
+    let mut batch = Batch::beside(&place, Audience::PUBLIC).recognising(deck::is_unchanged);
     let asked =
         deck.own_charts().filter_map(|it| Some((it.to_owned(), artifacts::files::bytes_in(run.folder(), it).ok()?)));
     let charts: Files = marp.charts.into_iter().map(|(name, svg)| (name, svg.into_bytes())).chain(asked).collect();

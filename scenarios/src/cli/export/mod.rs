@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::lesson::{Lesson, LessonError, Part};
 use artifacts::stored::Stored;
-use artifacts::writer::Batch;
+use artifacts::writer::{Audience, Batch};
 use clap::{Args, ValueEnum};
 use diagnostics::{Hint, PathText};
 use inputs::files::UserFiles;
@@ -131,7 +131,7 @@ fn written(args: &ExportArgs, run: &Stored) -> Result<Vec<PathBuf>, CommandError
         Some(path) => (path.to_owned(), true),
     };
 
-    let mut batch = Batch::beside(&path);
+    let mut batch = Batch::beside(&path, Audience::PUBLIC);
     let mut files = vec![path.clone()];
     let mut page = String::new();
     if args.format == Format::Markdown {

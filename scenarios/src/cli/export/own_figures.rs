@@ -5,7 +5,7 @@ use std::path::Path;
 use artifacts::lesson::{Lesson, Part};
 use artifacts::own_figures::{OwnFigures, needs_svg};
 use artifacts::stored::Stored;
-use artifacts::writer::Batch;
+use artifacts::writer::{Audience, Batch};
 use figures::chart_request::DefaultPictures;
 use wavetank_reports::{Theme, canvas};
 
@@ -70,7 +70,7 @@ impl<'a> PageFigures<'a> {
             let files = self.drawn.into_iter().map(|(path, svg)| (link(self.run, page, &path), svg.into_bytes()));
             return Ok(files.collect());
         }
-        let mut batch = Batch::new(self.run.folder());
+        let mut batch = Batch::new(self.run.folder(), Audience::PUBLIC);
         for (path, svg) in &self.drawn {
             batch.add(path, svg)?;
         }

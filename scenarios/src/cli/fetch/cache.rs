@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use artifacts::writer;
+use artifacts::writer::{self, Audience};
 use diagnostics::PathText;
 use host_files::{Disk, RealDisk};
 use inputs::files::{MAX_FILE, UserFiles};
@@ -57,7 +57,7 @@ impl Cache {
     pub fn create_staging(&self) -> Result<TempDir, FetchError> {
         if !self.folder.exists() {
             fs::create_dir(&self.folder)?;
-            writer::write(&self.folder.join(".gitignore"), "*\n")?;
+            writer::write(&self.folder.join(".gitignore"), "*\n", &Audience::Author)?;
         }
         Ok(TempDir::with_prefix_in(".download-", &self.folder)?)
     }
@@ -71,7 +71,7 @@ impl Cache {
 
         // The checksum comes first, so that no download is ever there without it.
         self.checksums.set(name, checksum);
-        writer::update(&self.folder.join(CHECKSUMS), self.checksums.to_string())?;
+        writer::update(&self.folder.join(CHECKSUMS), self.checksums.to_string(), &Audience::Author)?;
         let path = self.folder.join(name);
         fs::create_dir_all(path.parent().expect("it is in one of the folders"))?;
         if path.is_dir() {

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use artifacts::writer::{WriteError, relative};
+use artifacts::writer::{Audience, WriteError, relative};
 use clap::Args;
 use diagnostics::PathText;
 use go::humanize::counted;
@@ -191,7 +191,7 @@ fn download(remote: &Remote, tools: &Tools, cache: &mut Cache) -> Result<PathBuf
     match remote {
         Remote::Chart { name, version, repository } => path = tools.pull_chart(name, version, repository, &path)?,
         Remote::Repository { url, revision } => tools.clone_repository(url, revision, &path)?,
-        Remote::File { .. } => artifacts::writer::write(&path, content)?,
+        Remote::File { .. } => artifacts::writer::write(&path, content, &Audience::Author)?,
     }
     cache.add(&remote.choose_place(), &path)
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::{self, Readers};
+use artifacts::writer::{self, Audience, Readers};
 use diagnostics::{Hint, PathText};
 use inputs::files::{UserFiles, decode};
 use profile_fit::{Metrics, fit_profile};
@@ -33,7 +33,7 @@ pub(super) fn import_metrics(args: &ImportArgs) -> CommandResult {
 
     let fit = fit_profile(&metrics)?;
     if let Some(path) = &args.output {
-        writer::create(path, &fit.profile, Readers::Usual)?;
+        writer::create(path, &fit.profile, Readers::Usual, &Audience::Author)?;
     }
     match &args.output {
         _ if args.json => print_json(&json!(fit.comparison)),

@@ -8,7 +8,7 @@ mod keyboard;
 use std::io::{BufRead, IsTerminal};
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::{self, Readers};
+use artifacts::writer::{self, Audience, Readers};
 use clap::Args;
 use inputs::files::{UserFiles, decode_lossy};
 use script::console::{Action, Console, Input, Pace, Record, Reply, Source, Start};
@@ -142,7 +142,7 @@ fn text(reply: &Reply) -> String {
 
 /// Writes a page, but not over another file.
 fn save(file: &str, text: &str) {
-    match writer::create(Path::new(file), text, Readers::Usual) {
+    match writer::create(Path::new(file), text, Readers::Usual, &Audience::Author) {
         Ok(()) => print(&format!("wrote {file}; `wavetank run {file} --update` adds the outputs\n")),
         Err(error) => _ = CommandError::from(error).report(),
     }

@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use artifacts::snapshot::{self, Difference};
+use private_text::Mask;
 use script::{FailedCheck, Interrupt, Mistake, Place, Purpose, Run, describe_mistakes};
 use simulation::duration;
 
@@ -20,6 +21,9 @@ pub(super) struct Failure {
     pub text: String,
     /// The same for a terminal.
     pub coloured: String,
+    /// The same for a report, if the run has private text and `text` quotes values of the script. No mask would find
+    /// a value that the script has computed from a password.
+    pub without_values: Option<String>,
     pub place: Option<Box<Place>>,
 }
 
@@ -57,7 +61,7 @@ impl Failure {
     pub fn new(kind: Kind, text: impl Display) -> Failure {
         let text = format!("{}\n", text.to_string().trim_end());
         let summary = text.lines().next().unwrap_or_default().to_owned();
-        Failure { kind, summary, coloured: text.clone(), text, place: None }
+        Failure { kind, summary, coloured: text.clone(), text, without_values: None, place: None }
     }
 
     pub fn error(text: impl Display) -> Failure {
@@ -79,7 +83,8 @@ impl Failure {
 
     /// `None` if the script ran to its end and met every expectation.
     pub fn of_run(run: &Run, interrupt: &Interrupt, timeout: Option<Duration>) -> Option<Failure> {
-        let expectations: String = run.checks.failed.iter().map(expectation_line).collect();
+        let expectations: String =
+            run.checks.failed.iter().map(|check| expectation_line(check, &check.message)).collect();
         let mut failure = match early_end(run, interrupt, timeout) {
             // An error is often only the consequence of an expectation that failed before it.
             Some(mut failure) => {
@@ -93,6 +98,9 @@ impl Failure {
         let first_expectation = run.checks.failed.first().map(|check| &check.place);
         failure.place = first_expectation.or(run.reports.first().map(|report| &report.place)).cloned().map(Box::new);
 
+        if !run.mask().is_empty() {
+            failure.without_values = Some(describe_without_values(run, interrupt, timeout));
+        }
         if failure.kind <= Kind::Error {
             // An error or a timeout may have nothing to do with the cluster.
             let heading = if run.checks.failed.is_empty() { "in this run" } else { "likely cause" };
@@ -105,11 +113,23 @@ impl Failure {
     pub fn append(&mut self, lines: &str) {
         self.text.push_str(lines);
         self.coloured.push_str(lines);
+        self.without_values.iter_mut().for_each(|text| text.push_str(lines));
     }
 
     pub fn prepend(&mut self, lines: &str) {
         self.text.insert_str(0, lines);
         self.coloured.insert_str(0, lines);
+        self.without_values.iter_mut().for_each(|text| text.insert_str(0, lines));
+    }
+
+    pub fn hide_private_text(&mut self, mask: &Mask) {
+        if let Some(text) = self.without_values.take() {
+            self.summary = text.lines().next().unwrap_or_default().to_owned();
+            self.text = text;
+        }
+        self.summary = mask.hide(&self.summary);
+        self.text = mask.hide(&self.text);
+        self.coloured.clone_from(&self.text);
     }
 }
 
@@ -148,7 +168,17 @@ fn timed_out(run: &Run, timeout: Duration) -> Failure {
     failure
 }
 
-fn expectation_line(check: &FailedCheck) -> String {
+fn describe_without_values(run: &Run, interrupt: &Interrupt, timeout: Option<Duration>) -> String {
+    let mut text = String::from_iter(run.checks.failed.iter().map(|check| expectation_line(check, &check.expected)));
+    if run.crash().is_some() || interrupt.signal().is_some() {
+        text.extend(early_end(run, interrupt, timeout).map(|end| end.text));
+    } else {
+        text.extend(run.reports.iter().map(|report| format!("✗ the script stopped   {}\n", report.place)));
+    }
+    text + "only the terminal shows the values, because the run has private text\n"
+}
+
+fn expectation_line(check: &FailedCheck, words: &str) -> String {
     let milliseconds = check.at / 1_000_000;
-    format!("✗ {} at {}.{:03}s   {}\n", check.message, milliseconds / 1_000, milliseconds % 1_000, check.place)
+    format!("✗ {words} at {}.{:03}s   {}\n", milliseconds / 1_000, milliseconds % 1_000, check.place)
 }

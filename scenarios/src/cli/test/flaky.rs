@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use private_text::Mask;
 use script::Mistakes;
 use simulation::assumptions::Assumptions;
 
@@ -18,6 +19,7 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
     let mut took = Duration::ZERO;
     let mut assumptions = Assumptions::default();
     let mut mistakes = Mistakes::default();
+    let mut mask = Mask::NONE;
     let mut worst: Option<(u64, Trial)> = None;
 
     for &seed in &test.seeds {
@@ -28,6 +30,7 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
             None => seeds.passed.push(seed),
         }
         took += trial.outcome.took;
+        mask = Mask::union([&mask, &trial.outcome.mask]);
         assumptions.extend(trial.outcome.assumptions.all().iter().cloned());
         if kind(&trial).is_none_or(|kind| !kind.is_error()) {
             mistakes.add_run(&trial.outcome.steps);
@@ -59,6 +62,7 @@ pub(super) fn combine(test: &Test, trials: &mut dyn Iterator<Item = Trial>, args
     // A new snapshot would only make the other seeds fail.
     trial.change = trial.change.filter(|_| seeds.passed.is_empty());
     trial.outcome.took = took;
+    trial.outcome.mask = mask;
     trial.outcome.assumptions = assumptions;
     trial.outcome.steps.without_effect = mistakes;
     trial.outcome.seeds = Some(seeds);

@@ -18,7 +18,7 @@ pub(super) fn annotations(outcome: &Outcome) -> String {
     if let Some(failure) = outcome.failure() {
         let mut message = failure.text.clone();
         if failure.kind == Kind::Assumed {
-            message.push_str(&strict::lines("assumed: ", &outcome.assumptions));
+            message.push_str(&outcome.mask.hide(&strict::lines("assumed: ", &outcome.assumptions)));
         }
         lines.push_str(&annotation("error", &outcome.path, failure.place.as_deref(), &message));
     }

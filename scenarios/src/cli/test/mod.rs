@@ -29,7 +29,8 @@ mod run_files;
 mod suite;
 mod trial;
 
-use artifacts::writer;
+use artifacts::writer::{self, Audience};
+use private_text::Mask;
 
 use self::args::ReportFormat;
 pub(super) use self::args::TestArgs;
@@ -38,7 +39,7 @@ use self::plan::Plan;
 use self::suite::Suite;
 use super::error::CommandResult;
 use super::run::clock;
-use super::{print, print_json, signals, threads};
+use super::{print, signals, threads};
 
 /// Runs the command.
 pub(super) fn test(args: &TestArgs) -> CommandResult {
@@ -53,14 +54,15 @@ pub(super) fn test(args: &TestArgs) -> CommandResult {
     let not_run = plan.tests.len().saturating_sub(outcomes.len());
 
     console.summary(&outcomes, not_run, plan.not_selected);
+    let mask = Mask::union(outcomes.iter().map(|outcome| &outcome.mask));
     if args.json {
-        print_json(&json::report(&outcomes, not_run, plan.not_selected));
+        print(&mask.hide_in_file(&format!("{:#}\n", json::report(&outcomes, not_run, plan.not_selected))));
     }
     if args.report.contains(&ReportFormat::Junit) {
         let xml = junit::report(&outcomes, elapsed())?;
         match &args.out {
-            Some(path) => writer::write(path, xml)?,
-            None => print(&xml),
+            Some(path) => writer::write(path, xml, &Audience::Others(mask))?,
+            None => print(&mask.hide_in_file(&xml)),
         }
     }
     Ok(signal.signal().map_or(outcome::exit_code(&outcomes), signals::exit_code))

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use private_text::Mask;
 use script::notices::FailedCommand;
 use script::{Notices, Steps};
 use simulation::assumptions::Assumptions;
@@ -24,6 +25,8 @@ pub(super) struct Outcome {
     pub seeds: Option<Seeds>,
     /// Where the files of the failed run are.
     pub run_folder: Option<PathBuf>,
+    /// The private text of its runs.
+    pub mask: Mask,
 }
 
 /// How a test passed.
@@ -53,6 +56,18 @@ impl Outcome {
             steps: Steps::default(),
             seeds: None,
             run_folder: None,
+            mask: Mask::NONE,
+        }
+    }
+
+    /// Call this after the terminal has got the whole result, and before a report gets it.
+    pub fn hide_private_text(&mut self) {
+        if let Err(failure) = &mut self.result {
+            failure.hide_private_text(&self.mask);
+        }
+        for failed in &mut self.failed_commands {
+            failed.command = self.mask.hide(&failed.command);
+            failed.message = self.mask.hide(&failed.message);
         }
     }
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use artifacts::charts::Drawings;
 use artifacts::recipe::Recipe;
-use artifacts::writer::{self, Readers};
+use artifacts::writer::{self, Audience, Readers};
 use artifacts::{Format, Place, RUN, Written};
 use diagnostics::PathText;
 use figures::chart_request::Source;
@@ -69,7 +69,7 @@ fn write(place: &Place, script: &Script, run: &Run) -> Result<Written, CommandEr
     let written = artifacts::write(place, &FORMATS, run, script.stem(), &drawings)?;
     if is_new {
         // Without the file, the run is still saved.
-        let _ = writer::create(&folder.join(".gitignore"), "*\n", Readers::Usual);
+        let _ = writer::create(&folder.join(".gitignore"), "*\n", Readers::Usual, &Audience::PUBLIC);
     }
     Ok(written)
 }

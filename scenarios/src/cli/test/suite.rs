@@ -116,7 +116,8 @@ impl<'a> Suite<'a> {
         self.add_printed(outcome);
     }
 
-    fn add_printed(&mut self, outcome: Outcome) {
+    fn add_printed(&mut self, mut outcome: Outcome) {
+        outcome.hide_private_text();
         self.console.annotate(&outcome);
         self.outcomes.push(outcome);
     }
@@ -128,7 +129,7 @@ impl<'a> Suite<'a> {
 }
 
 fn write(change: &Change, outcome: &mut Outcome) {
-    match panics::contain(|| change.write(&outcome.path)) {
+    match panics::contain(|| change.write(&outcome.path, &outcome.mask)) {
         Ok(Ok(true)) => outcome.result = Ok(Verdict::Updated),
         // The page shows its failed commands already.
         Ok(Ok(false)) => outcome.failed_commands.clear(),

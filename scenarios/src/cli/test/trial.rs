@@ -4,6 +4,7 @@ use std::path::Path;
 
 use artifacts::snapshot::{self, Snapshot, Stored};
 use diagnostics::PathText;
+use private_text::Mask;
 use script::outline::Item;
 use script::page::HOLDS_BEFORE;
 use script::{Checkpoints, Judgement, Mistake, MistakeKind, Options, PageRun, Place, Problem, Purpose, Run, Script};
@@ -39,10 +40,10 @@ pub(super) enum Change {
 
 impl Change {
     /// Returns whether a file has changed.
-    pub fn write(&self, test: &Path) -> Result<bool, Failure> {
+    pub fn write(&self, test: &Path, mask: &Mask) -> Result<bool, Failure> {
         match self {
             Change::Snapshot { new, .. } => new.write(test).map(|()| true).map_err(Failure::error),
-            Change::Page(run) => Ok(write_outputs(run, test)?),
+            Change::Page(run) => Ok(write_outputs(run, mask, test)?),
         }
     }
 }
@@ -101,6 +102,7 @@ impl Check<'_> {
             let problem = Problem::new("the script has no expectation, and does nothing that a snapshot records");
             run.steps.without_effect.push(Mistake::new(place, problem));
         }
+        self.trial.outcome.mask = run.mask().clone();
         self.trial.outcome.steps.clone_from(&run.steps);
         self.trial.outcome.assumptions.clone_from(&run.notices.assumptions);
         // The comparison of a page reports the failed commands that it does not show.
@@ -242,6 +244,8 @@ impl Check<'_> {
     }
 
     fn fail<T>(&mut self, run: Run, failure: Failure) -> Result<T, Failure> {
+        // This may be a further run, with another seed.
+        self.trial.outcome.mask = Mask::union([&self.trial.outcome.mask, run.mask()]);
         if failure.kind != Kind::Interrupted && run.session.is_some() {
             self.trial.failed_run = Some((self.script.clone(), run));
         }

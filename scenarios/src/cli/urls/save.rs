@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::{self, WriteError, relative};
+use artifacts::writer::{self, Audience, WriteError, relative};
 use diagnostics::PathText;
 use go::humanize::counted_with_commas;
 use inputs::files::UserFiles;
@@ -93,9 +93,9 @@ impl Saver {
             return Err(SaveError::Differs);
         }
 
-        writer::write(&path, &content)?;
+        writer::write(&path, &content, &Audience::Author)?;
         checksums.set(&file, checksum);
-        writer::update(&checksums_path, checksums.to_string())?;
+        writer::update(&checksums_path, checksums.to_string(), &Audience::Author)?;
         self.total_bytes += content.len();
         self.written.insert(path.clone(), named.url.clone());
 

@@ -7,7 +7,7 @@ use std::fmt::Display;
 use std::path::PathBuf;
 
 use artifacts::stored::Stored;
-use artifacts::writer;
+use artifacts::writer::{self, Audience};
 use clap::{Args, ValueEnum};
 use diagnostics::{Hint, PathText};
 use figures::chart_request::Source;
@@ -158,7 +158,7 @@ fn answer(args: &WhyArgs) -> Result<String, CommandError> {
             String::from_utf8(bytes).map_err(|_| CommandError::user("a PNG cannot be printed; name a file with -o"))
         }
         Some(path) => {
-            writer::write(path, bytes)?;
+            writer::write(path, bytes, &Audience::PUBLIC)?;
             match (args.json, is_picture(path)) {
                 (false, _) => Ok(format!("written       {}\n", path.to_text())),
                 (true, true) => asked.write_json(),

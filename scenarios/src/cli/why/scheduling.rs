@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::BufReader;
 
 use artifacts::stored::Stored;
-use artifacts::writer;
+use artifacts::writer::{self, Audience};
 use diagnostics::{PathText, Place};
 use simulation::explaining::{Decisions, pod_name};
 use wavetank_reports::explanation::{Explanation, heatmap, text};
@@ -74,7 +74,7 @@ fn draw(args: &WhyArgs, run: &Stored, why: &Explanation) -> Result<(), CommandEr
     for path in &args.files {
         let drawn =
             if is_bitmap(path) { heatmap::png(why, &theme, SCALE)? } else { heatmap::svg(why, &theme)?.into_bytes() };
-        writer::write(path, drawn)?;
+        writer::write(path, drawn, &Audience::PUBLIC)?;
     }
     Ok(())
 }
