@@ -99,6 +99,19 @@ impl Dump {
         self.documents().for_each(|document| values.collect(document));
     }
 
+    /// Its objects, with lists taken apart.
+    pub fn list_objects(&self) -> Vec<&Value> {
+        let mut objects = Vec::new();
+        let mut open = Vec::from_iter(self.documents());
+        while let Some(value) = open.pop() {
+            match value.as_array().or(value["items"].as_array()) {
+                Some(items) => open.extend(items),
+                None => objects.push(value),
+            }
+        }
+        objects
+    }
+
     fn documents(&self) -> impl Iterator<Item = &Value> {
         let parts = self.parts.iter().flat_map(|part| match part {
             Part::Objects { documents, .. } => documents.as_slice(),

@@ -28,7 +28,6 @@ mod old_versions;
 pub mod operators;
 mod order;
 mod ranges;
-mod secret_mask;
 mod secrets;
 pub mod servers;
 mod source;
@@ -52,7 +51,6 @@ pub use infer::manifests::{missing_secrets, unmet_references};
 pub use left_out::LeftOut;
 pub use ranges::Range;
 pub use references::{find_built_in as built_in, is_custom_group};
-pub use secret_mask::SecretMask;
 pub use secrets::SecretValues;
 pub use source::{Files, MAX_BYTES};
 

@@ -6,11 +6,9 @@
 //!
 //! Models: kubernetes v1.36.2 pkg/apis/core/validation/validation.go (ValidateSecret).
 
-use std::collections::BTreeSet;
-use std::ops::Bound::Included;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use private_text::{Spellings, list_spellings};
 use serde_json::{Map, Value};
 
 use crate::value::{kind, map, name, namespace, text};
@@ -24,8 +22,6 @@ const OF_TOKENS: [&str; 2] = ["kubernetes.io/service-account.name", "kubernetes.
 /// Parts of the names of annotations that may hold an earlier value, or a digest from which one can be guessed.
 const CONFIDENTIAL: [&str; 9] =
     ["checksum", "credential", "hash", "key", "original", "pass", "secret", "token", "value"];
-/// Shorter values occur in other texts by chance. [bytes]
-pub(crate) const SHORTEST: usize = 6;
 /// Length of the beginning by which a value is recognised. [bytes]
 const RECOGNISED: usize = 192;
 /// Maximum length of an annotation that counts as a name, and of a word in it. [bytes]
@@ -34,9 +30,7 @@ const PLAIN: (usize, usize) = (128, 19);
 /// The values of the Secrets of a saved cluster, in the encodings in which tools copy them.
 #[derive(Default)]
 pub struct SecretValues {
-    spellings: BTreeSet<Vec<u8>>,
-    /// For each [`slot`], whether a spelling begins so. Spares most positions of a text the search.
-    beginnings: Vec<bool>,
+    spellings: Spellings,
 }
 
 impl SecretValues {
@@ -47,32 +41,13 @@ impl SecretValues {
 
     fn add(&mut self, value: &[u8]) {
         for spelling in list_spellings(&value[..value.len().min(RECOGNISED)]) {
-            self.insert(&spelling);
-        }
-    }
-
-    pub(crate) fn insert(&mut self, spelling: &[u8]) {
-        if spelling.len() >= SHORTEST {
-            self.beginnings.resize(1 << 16, false);
-            self.beginnings[slot(spelling)] = true;
-            self.spellings.insert(spelling.to_vec());
+            self.spellings.insert(&spelling);
         }
     }
 
     /// The spellings that occur in a text.
     fn within<'a>(&'a self, text: &'a str) -> impl Iterator<Item = &'a [u8]> {
-        self.locate(text).map(|(_, spelling)| spelling)
-    }
-
-    /// The spellings that occur in a text, each with its offset.
-    pub(crate) fn locate<'a>(&'a self, text: &'a str) -> impl Iterator<Item = (usize, &'a [u8])> {
-        let starts = if self.spellings.is_empty() { 0 } else { (text.len() + 1).saturating_sub(SHORTEST) };
-        let rests = (0..starts).map(move |at| &text.as_bytes()[at..]).filter(|rest| self.beginnings[slot(rest)]);
-        rests.flat_map(move |rest| {
-            let near = self.spellings.range::<[u8], _>((Included(&rest[..SHORTEST]), Included(rest)));
-            let found = near.filter(move |spelling| rest.starts_with(spelling));
-            found.map(move |spelling| (text.len() - rest.len(), spelling.as_slice()))
-        })
+        self.spellings.locate(text.as_bytes()).into_iter().map(move |place| &text.as_bytes()[place])
     }
 
     /// Removes the values from an object or a list; false if there were none.
@@ -160,27 +135,6 @@ impl SecretValues {
     }
 }
 
-/// A value in the encodings in which tools copy it.
-pub(crate) fn list_spellings(value: &[u8]) -> Vec<Vec<u8>> {
-    let in_json = Value::from(String::from_utf8_lossy(value)).to_string();
-    let in_json = &in_json.as_bytes()[1..in_json.len() - 1];
-    let encoded = STANDARD.encode(value);
-
-    let mut spellings = Vec::new();
-    for plain in [value.trim_ascii(), in_json, encoded.trim_end_matches('=').as_bytes()] {
-        spellings.push(plain.to_vec());
-        // Within a longer text in base64, it may begin at any byte of a group of three.
-        for part in (0..3).filter_map(|skipped| plain.get(skipped..)) {
-            spellings.push(STANDARD.encode(&part[..part.len() / 3 * 3]).into_bytes());
-        }
-    }
-    if value.len() >= SHORTEST {
-        let hex: String = value.iter().map(|byte| format!("{byte:02x}")).collect();
-        spellings.push(hex.into_bytes());
-    }
-    spellings
-}
-
 /// Calls `found` for each Secret, also for those within other objects, such as templates.
 pub(crate) fn each_secret(value: &Value, top: bool, found: &mut dyn FnMut(&Value)) {
     match value {
@@ -260,11 +214,6 @@ fn in_metadata<'a>(object: &'a mut Value, field: &str) -> Option<&'a mut Map<Str
 
 fn contains(text: &str, part: &[u8]) -> bool {
     text.as_bytes().windows(part.len()).any(|window| window == part)
-}
-
-/// A hash of the first four bytes.
-fn slot(bytes: &[u8]) -> usize {
-    (u32::from_le_bytes([bytes[0], bytes[1], bytes[2], bytes[3]]).wrapping_mul(0x9E37_79B1) >> 16) as usize
 }
 
 pub(crate) fn replacement<'a>(key: &'a str, namespace: &'a str) -> &'a str {

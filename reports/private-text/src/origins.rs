@@ -1,0 +1,264 @@
+//! Decides by its origin which text is private. The name of a key, such as `password`, plays no part.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use objects::quantity::Quantity;
+use serde_json::Value;
+
+use crate::mask::{Mask, Patterns, is_distinctive, is_whole_word, list_encodings};
+
+/// The fields in which users may write anything. All others hold names, labels, images, paths and Kubernetes' words.
+const FREE_FIELDS: [&str; 6] = ["annotations", "args", "binaryData", "command", "data", "stringData"];
+/// The lists whose items have such a field `value`.
+const WITH_FREE_VALUES: [&str; 2] = ["env", "httpHeaders"];
+/// The types of Secrets whose values the simulated cluster makes up.
+const TOKEN_TYPES: [&str; 2] = ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token"];
+
+/// The texts that a run has been given. The order in which they are added does not matter.
+#[derive(Clone, Default)]
+pub struct Origins {
+    /// Private unless they are published or among `names`.
+    secrets: BTreeSet<Vec<u8>>,
+    /// The values of `--set` and of ignored files. Private unless they are published or among `ordinary`.
+    settings: BTreeSet<String>,
+    /// The same for the free fields of ignored objects. They may be many, so their encodings are not searched for.
+    fields: BTreeSet<String>,
+    /// The names, namespaces and images of objects.
+    names: BTreeSet<String>,
+    /// The keys of objects, and the values of all fields that are not free.
+    ordinary: BTreeSet<String>,
+    published: BTreeSet<String>,
+}
+
+impl Origins {
+    pub const fn new() -> Origins {
+        Origins {
+            secrets: BTreeSet::new(),
+            settings: BTreeSet::new(),
+            fields: BTreeSet::new(),
+            names: BTreeSet::new(),
+            ordinary: BTreeSet::new(),
+            published: BTreeSet::new(),
+        }
+    }
+
+    pub fn add_secret(&mut self, value: &[u8]) {
+        if !value.trim_ascii().is_empty() {
+            self.secrets.insert(value.to_vec());
+        }
+    }
+
+    /// The value of a `--set`.
+    pub fn add_setting(&mut self, value: &str) {
+        if !is_measure(value.trim()) {
+            self.settings.insert(value.trim().to_owned());
+        }
+    }
+
+    /// Adds the values of a Secret, and notes the ordinary fields of any object as public.
+    pub fn add_object(&mut self, object: &Value) {
+        self.read_object(object, false);
+    }
+
+    /// The same for an object that is not published. Its free fields are private.
+    pub fn add_ignored_object(&mut self, object: &Value) {
+        self.read_object(object, true);
+    }
+
+    /// A file that is not published, such as `.env`, a key or a chart's values.
+    pub fn add_ignored_text(&mut self, text: &str) {
+        for value in text.lines().filter_map(find_value).filter(|value| is_distinctive(value.as_bytes())) {
+            self.add_setting(value);
+        }
+    }
+
+    pub fn add_published(&mut self, text: &str) {
+        self.published.insert(text.to_owned());
+    }
+
+    /// Adds the values of a Secret, or of any type of patch for one.
+    pub fn add_secret_body(&mut self, body: &Value) {
+        if body["type"].as_str().is_some_and(|name| TOKEN_TYPES.contains(&name)) {
+            return;
+        }
+        for (field, is_encoded) in [("data", true), ("stringData", false)] {
+            self.add_secret_data("", &body[field], is_encoded);
+            for operation in body.as_array().into_iter().flatten() {
+                if operation["path"].as_str().and_then(|path| path.split('/').nth(1)) == Some(field) {
+                    self.add_secret_data("", &operation["value"], is_encoded);
+                }
+            }
+        }
+    }
+
+    pub fn extend(&mut self, other: &Origins) {
+        self.secrets.extend(other.secrets.iter().cloned());
+        self.settings.extend(other.settings.iter().cloned());
+        self.fields.extend(other.fields.iter().cloned());
+        self.names.extend(other.names.iter().cloned());
+        self.ordinary.extend(other.ordinary.iter().cloned());
+        self.published.extend(other.published.iter().cloned());
+    }
+
+    /// [`Mask::NONE`] if nothing is private.
+    pub fn make_mask(&self) -> Mask {
+        let mut private = Vec::new();
+        for secret in &self.secrets {
+            let is_name = self.names.contains(String::from_utf8_lossy(secret).trim());
+            if !is_name && !self.is_published(secret) {
+                private.extend(list_encodings(secret));
+            }
+        }
+        for setting in self.settings.difference(&self.ordinary).filter(|it| !self.is_published(it.as_bytes())) {
+            private.extend(list_encodings(setting.as_bytes()));
+        }
+        for field in self.fields.difference(&self.ordinary).filter(|it| !self.is_published(it.as_bytes())) {
+            private.push(field.clone().into_bytes());
+        }
+        if private.is_empty() {
+            return Mask::NONE;
+        }
+
+        let mut patterns = Patterns::default();
+        for text in &private {
+            patterns.add_fragments(text);
+        }
+        // The host of a private URL, for example, may be the name of a Service.
+        for text in self.published.iter().chain(&self.ordinary) {
+            patterns.remove_those_in(text);
+        }
+        for text in &private {
+            patterns.add_whole(text);
+        }
+        Mask::new(patterns)
+    }
+
+    /// Whether a published text has the value as a whole word, plain or in base64.
+    fn is_published(&self, value: &[u8]) -> bool {
+        let has_word = |text: &str, word: &str| {
+            text.match_indices(word).any(|(at, _)| is_whole_word(text.as_bytes(), &(at..at + word.len())))
+        };
+        let plain = String::from_utf8_lossy(value);
+        let encoded = BASE64_STANDARD.encode(value);
+        self.published.iter().any(|text| has_word(text, plain.trim()) || has_word(text, &encoded))
+    }
+
+    fn read_object(&mut self, object: &Value, is_ignored: bool) {
+        let kind = object["kind"].as_str().unwrap_or_default();
+        if let Some(items) = object["items"].as_array().filter(|_| kind.ends_with("List")) {
+            return items.iter().for_each(|item| self.read_object(item, is_ignored));
+        }
+        if kind == "Secret" {
+            self.add_secret_body(object);
+        }
+
+        let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/'));
+        let is_custom = group.is_some_and(|(group, _)| references::is_custom_group(group));
+        for (key, value) in object.as_object().into_iter().flatten() {
+            let is_free = is_custom && !matches!(key.as_str(), "apiVersion" | "kind" | "metadata");
+            // The values of a saved Secret are replacements, which `add_secret_body` has left out.
+            let is_private = is_ignored && !(kind == "Secret" && matches!(key.as_str(), "data" | "stringData"));
+            self.read_field(Field { parent: "", key, is_free, is_ignored: is_private }, value);
+        }
+    }
+
+    fn read_field(&mut self, mut field: Field<'_>, value: &Value) {
+        field.is_free |=
+            FREE_FIELDS.contains(&field.key) || field.key == "value" && WITH_FREE_VALUES.contains(&field.parent);
+        note(&mut self.ordinary, field.key);
+        match value {
+            Value::Array(items) => items.iter().for_each(|item| self.read_field(field, item)),
+            Value::Object(fields) => {
+                for (key, value) in fields {
+                    self.read_field(Field { parent: field.key, key, ..field }, value);
+                }
+            }
+            // Kubernetes' messages stay, but they may quote a private value, which that does not make public.
+            Value::String(_) if field.key == "message" && (!field.is_free || field.parent == "conditions") => {}
+            Value::String(text) if field.is_free => {
+                if field.is_ignored && is_distinctive(text.as_bytes()) && !is_measure(text) {
+                    note(&mut self.fields, text);
+                }
+            }
+            Value::String(text) => {
+                note(&mut self.ordinary, text);
+                // A password that a template has put there by mistake is rarely a valid name.
+                let is_valid = !text.contains(|c: char| c.is_uppercase() || c.is_whitespace());
+                if is_valid && matches!((field.parent, field.key), ("metadata", "name" | "namespace") | (_, "image")) {
+                    note(&mut self.names, text);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn add_secret_data(&mut self, key: &str, value: &Value, is_encoded: bool) {
+        match value {
+            Value::Object(data) => data.iter().for_each(|(key, value)| self.add_secret_data(key, value, is_encoded)),
+            Value::Number(number) => self.add_secret(number.to_string().as_bytes()),
+            Value::String(text) => {
+                let decoded = BASE64_STANDARD.decode(text.replace(['\r', '\n'], "")).ok().filter(|_| is_encoded);
+                let value = decoded.as_deref().unwrap_or(text.as_bytes());
+                // In a saved cluster, each value is replaced by its key.
+                if value != key.as_bytes() {
+                    self.add_secret(value);
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+impl fmt::Debug for Origins {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Origins({})", self.secrets.len() + self.settings.len() + self.fields.len())
+    }
+}
+
+/// Where a value stands in an object.
+#[derive(Clone, Copy)]
+struct Field<'a> {
+    parent: &'a str,
+    key: &'a str,
+    /// Whether it is a free field, or below one.
+    is_free: bool,
+    is_ignored: bool,
+}
+
+/// Most texts of a cluster occur many times, and are copied only once.
+fn note(texts: &mut BTreeSet<String>, text: &str) {
+    if !texts.contains(text) {
+        texts.insert(text.to_owned());
+    }
+}
+
+/// Whether a text is empty, a switch, a number, a quantity, a duration or a time.
+fn is_measure(text: &str) -> bool {
+    matches!(text, "" | "true" | "false")
+        || Quantity::parse(text).is_ok()
+        || go::time::parse_duration(text).is_ok()
+        || objects::calendar::parse_rfc3339(text).is_ok()
+}
+
+/// What follows the key in a line, without quotes and comment. A line without a key is a value as a whole.
+fn find_value(line: &str) -> Option<&str> {
+    let line = line.trim().trim_start_matches("- ");
+    if line.ends_with(':') {
+        return None;
+    }
+    let starts = [line.find('=').map(|at| at + 1), line.find(": ").map(|at| at + 2)];
+    let value = line[starts.into_iter().flatten().min().unwrap_or(0)..].trim();
+    // A line in base64 may end with `=`.
+    if value.trim_matches('=').is_empty() {
+        return Some(line);
+    }
+
+    for quote in ['"', '\''] {
+        let Some(rest) = value.strip_prefix(quote) else { continue };
+        let end = rest.match_indices(quote).find(|(at, _)| !rest[..*at].ends_with('\\'));
+        return Some(end.map_or(rest, |(at, _)| &rest[..at]));
+    }
+    value.split(" #").next().map(str::trim)
+}

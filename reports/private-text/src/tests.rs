@@ -1,0 +1,132 @@
+//! What is private, and where a mask finds it.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::{Mask, Origins};
+
+fn make_mask(secrets: &[&str]) -> Mask {
+    let mut origins = Origins::new();
+    for secret in secrets {
+        origins.add_secret(secret.as_bytes());
+    }
+    origins.make_mask()
+}
+
+#[test]
+fn a_value_is_hidden_in_free_text_in_each_spelling() {
+    let mask = make_mask(&["p@ss wörd", "shop", "1", "first line\nurl: db://app:Tr0ub4dor@db"]);
+    for text in ["p@ss wörd", "cEBzcyB3w7ZyZA==", "p%40ss%20w%C3%B6rd", r"p@ss w\u00f6rd", "first line", "Tr0ub4dor"] {
+        assert_eq!(mask.hide(&format!("<{text}>")), "<(hidden)>", "{text}");
+    }
+    assert_eq!(mask.hide("1 workshop, user=shop [115 104 111 112]"), "1 workshop, user=(hidden) [(hidden)]");
+    assert_eq!(mask.hide("1\n"), "(hidden)\n");
+}
+
+#[test]
+fn a_value_is_hidden_in_a_file_however_it_is_escaped_or_shortened() {
+    let mask = make_mask(&["Tulip<\"harbour\">_9"]);
+    for text in [
+        r#"Tulip<\"harbour\">_9"#,
+        r#"Tulip\u003c\\\"harbour\\\"\u003e_9"#,
+        r"Tulip&lt;&quot;harbour&quot;&gt;\_9",
+        r#"Tulip<""harbour"">_9"#,
+        "Tulip#60;#34;harbour#34;#62;#95;9",
+        "TULIP<\"HARBOUR\">_9",
+    ] {
+        assert_eq!(mask.hide_in_file(&format!("a {text} b")), "a (hidden) b", "{text}");
+    }
+    assert_eq!(mask.hide_in_file("pw=Tulip&lt;&quot;ha… Tulip…"), "pw=(hidden)… Tulip…");
+}
+
+#[test]
+fn weak_values_and_the_keys_of_a_configuration_stay_in_a_file() {
+    let config = "{\n \"apiVersion\": \"v1\",\n \"host\": \"db.default.svc.cluster.local\"\n}";
+    let mask = make_mask(&["true", "5432", "123456789", "production", "Warning", "abc123", config]);
+    let file = r#"{ "apiVersion": "v1", "a": [true, 5432, 123456789], "Warning": "web.default.svc.cluster.local",
+        "uid": "0abc123f", "b": "production" }"#;
+    assert_eq!(mask.hide_in_file(file), file);
+}
+
+#[test]
+fn masked_json_is_valid_and_lacks_the_value() {
+    let signs = ["", "\"", "\\", "\\\\", "\\n", "\n", "n", "u00", "&amp;", "%41", "'", "\",", "\u{1}", "😀"];
+    for before in signs {
+        for within in signs {
+            for after in signs {
+                let value = format!("{before}Tulip7{within}Harbour{after}");
+                let inner = json!({ "value": value }).to_string();
+                let file = json!([value, format!("\n{value}\\"), inner, "Tulip"]).to_string();
+                let masked = make_mask(&[&value]).hide_in_file(&file).into_owned();
+                let is_valid = serde_json::from_str::<[String; 4]>(&masked).is_ok();
+                assert!(is_valid && !masked.contains("Harbour"), "{value:?}: {masked}");
+            }
+        }
+    }
+}
+
+fn make_pod() -> Value {
+    json!({
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": { "name": "cache-1", "annotations": { "since": "2026-01-01T00:00:00Z" } },
+        "spec": { "containers": [{
+            "image": "redis:7.4",
+            "args": ["--password=Args7Harbour"],
+            "env": [{ "name": "CACHE_TOKEN", "value": "Env7Harbour" }, { "name": "SELF", "value": "cache-1" }],
+            "readinessProbe": { "httpGet": { "path": "/healthz" } },
+        }] },
+        "status": { "message": "Probe failed: Env7Harbour" },
+    })
+}
+
+#[test]
+fn the_free_fields_of_an_ignored_object_are_private() {
+    let mut origins = Origins::new();
+    origins.add_object(&make_pod());
+    assert_eq!(origins.make_mask(), Mask::NONE);
+
+    origins.add_ignored_object(&make_pod());
+    let mut expected = make_pod();
+    expected["spec"]["containers"][0]["args"][0] = "(hidden)".into();
+    expected["spec"]["containers"][0]["env"][0]["value"] = "(hidden)".into();
+    expected["status"]["message"] = "Probe failed: (hidden)".into();
+    assert_eq!(origins.make_mask().hide_in_data(make_pod()), expected);
+    assert_eq!(origins.make_mask().hide_in_file("Args7Harbour"), "(hidden)");
+}
+
+#[test]
+fn ordinary_and_published_settings_are_public() {
+    let mut origins = Origins::new();
+    origins.add_object(&make_pod());
+    origins.add_published("let level = \"very-high\"; // U2hvd243SGFyYm91cg== Tulip7Harbour9x");
+    for setting in ["5", "0.25", "true", "1m30s", "512Mi", "redis:7.4", "/healthz", "very-high", "Shown7Harbour"] {
+        origins.add_setting(setting);
+    }
+    origins.add_object(&json!({ "kind": "Secret", "stringData": { "host": "cache-1", "DB_TOKEN": "DB_TOKEN" } }));
+    origins.add_secret_body(&json!({ "type": "bootstrap.kubernetes.io/token", "stringData": { "id": "abc123" } }));
+    assert_eq!(origins.make_mask(), Mask::NONE);
+
+    origins.add_setting("Tulip7Harbour");
+    assert_eq!(origins.make_mask().hide_in_file("a=Tulip7Harbour"), "a=(hidden)");
+}
+
+#[test]
+fn the_values_of_an_ignored_file_are_private() {
+    let mut origins = Origins::new();
+    origins.add_ignored_text("export A='one two 3' # note\nB=four56 # note\nsettings:\n  c: \"seven=8x\"\nD=debug\n");
+    origins.add_ignored_text("bmluZSB0ZW4=\n");
+    let shown = origins.make_mask().hide("one two 3, four56, settings: seven=8x, debug, bmluZSB0ZW4=");
+    assert_eq!(shown, "(hidden), (hidden), settings: (hidden), debug, (hidden)");
+}
+
+#[test]
+fn a_variant_that_is_spelled_like_a_value_stays() {
+    #[derive(Serialize, Deserialize, PartialEq, Debug)]
+    enum State {
+        CrashLoop,
+    }
+    let mask = Mask::union([&make_mask(&["CrashLoop"]), &Mask::NONE, &make_mask(&["Tulip7Harbour"])]);
+    let data = mask.hide_in_data((State::CrashLoop, "Tulip7Harbour".to_owned()));
+    assert_eq!(data, (State::CrashLoop, "(hidden)".to_owned()));
+}
