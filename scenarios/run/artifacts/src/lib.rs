@@ -43,6 +43,7 @@ use self::format::{
     RESILIENCE_PNG, RESILIENCE_SVG, RESILIENCE_TXT, TIMELINE_PNG, TIMELINE_SVG,
 };
 pub use self::format::{Format, TRACE};
+use self::writer::Audience;
 
 /// The files of `wavetank run`.
 pub const RUN: Source = Source {
@@ -72,16 +73,17 @@ pub const RUN: Source = Source {
 /// Writes a run's files into their folder, which is created if necessary. If one file fails, the others are still
 /// written. The error, a sentence, means that none were.
 pub fn write(place: &Place, formats: &[Format], run: &Run, title: &str, charts: &Drawings) -> Result<Written, String> {
-    let mut output = Output::open(place, RUN)?;
+    let mut output = Output::open(place, RUN, Audience::Others(run.mask().clone()))?;
     output.list_inputs();
     for format in Format::ALL.into_iter().filter(|format| formats.contains(format)) {
         for name in format.file_names() {
             if *name == ACCOUNT && format == Format::Csv && formats.contains(&Format::Trace) {
                 continue;
             }
+            // The session masks the free text of these three. A replacement elsewhere would make them unreadable.
             if *name == TRACE {
                 if let Some(session) = &run.session {
-                    output.add(name, |out| session.trace_jsonl(out));
+                    output.add_unmasked(name, |out| session.trace_jsonl(out));
                 }
                 continue;
             }
@@ -89,7 +91,13 @@ pub fn write(place: &Place, formats: &[Format], run: &Run, title: &str, charts: 
                 if let Some(session) = &run.session
                     && let Some(history) = session.object_history()
                 {
-                    output.add(name, |out| objects_file::write(&history, &session.trace_header(), out));
+                    output.add_unmasked(name, |out| objects_file::write(&history, &session.trace_header(), out));
+                }
+                continue;
+            }
+            if *name == ACCOUNT {
+                if let Some(session) = &run.session {
+                    output.add_unmasked(name, |out| out.write_all(&account_file::bytes(session)?));
                 }
                 continue;
             }
@@ -116,7 +124,7 @@ pub fn write(place: &Place, formats: &[Format], run: &Run, title: &str, charts: 
     // `/a` and `a` have the same place there. The relative one is written.
     let files: BTreeMap<&str, &[u8]> = saved.files().collect();
     for (path, content) in files {
-        output.add(&format!("{SAVED}/{path}"), |out| out.write_all(content));
+        output.add_unmasked(&format!("{SAVED}/{path}"), |out| out.write_all(content));
     }
     Ok(output.finish())
 }
@@ -125,7 +133,6 @@ pub fn write(place: &Place, formats: &[Format], run: &Run, title: &str, charts: 
 fn content(format: Format, name: &str, run: &Run, title: &str, charts: &Drawings) -> Result<Option<Vec<u8>>, String> {
     let resilience = || run.session.as_ref().and_then(verdict::resilience::report);
     match name {
-        ACCOUNT => run.session.as_ref().map(account_file::bytes).transpose().map_err(|error| error.to_string()),
         RESILIENCE_TXT => Ok(resilience().map(|report| write_resilience(&report, &charts.summarize(run)).into_bytes())),
         RESILIENCE_JSON => {
             let file = resilience().map(|report| ResilienceFile { report, what_happened: charts.summarize(run) });

@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 
 use host_files::accesses::{self, Access};
 
-use super::WriteError;
 use super::inputs::Protected;
 use super::replace::fill_whole;
 use super::staging::{Staging, unused};
+use super::{Audience, WriteError};
 use crate::manifest::{Digesting, Entry, Manifest};
 use crate::{files, unlisted};
 
@@ -22,6 +22,7 @@ const MANIFEST: &str = ".wavetank-files.json";
 /// Files under names of wavetank's choice, which are all written or none.
 pub struct Batch {
     folder: PathBuf,
+    audience: Audience,
     /// Opened with the first file: the folder of `/dev/stdout` is not to be touched.
     staging: Option<Staging>,
     staged: BTreeMap<String, Entry>,
@@ -40,13 +41,13 @@ enum Present {
 }
 
 impl Batch {
-    pub fn new(folder: &Path) -> Batch {
-        Batch { folder: folder.to_owned(), staging: None, staged: BTreeMap::new(), is_unedited: |_| false }
+    pub fn new(folder: &Path, audience: Audience) -> Batch {
+        Batch { folder: folder.to_owned(), audience, staging: None, staged: BTreeMap::new(), is_unedited: |_| false }
     }
 
     /// A batch in the folder of a file.
-    pub fn beside(path: &Path) -> Batch {
-        Batch::new(path.parent().unwrap_or(Path::new("")))
+    pub fn beside(path: &Path, audience: Audience) -> Batch {
+        Batch::new(path.parent().unwrap_or(Path::new("")), audience)
     }
 
     /// For files whose content shows that they are as wavetank wrote them, also without the manifest.
@@ -73,7 +74,8 @@ impl Batch {
 
         // A symlink must not lead out of the folder.
         files::path_in(&self.folder, name).map_err(io::Error::other).map_err(WriteError::at(&path))?;
-        self.staged.insert(name.to_owned(), staging.add(name, fill).map_err(WriteError::at(&path))?);
+        let entry = staging.add(name, &self.audience, fill).map_err(WriteError::at(&path))?;
+        self.staged.insert(name.to_owned(), entry);
         Ok(path)
     }
 
@@ -89,8 +91,9 @@ impl Batch {
         fill: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), WriteError> {
         super::check(path)?;
+        let audience = self.audience.clone();
         self.finish_after(|| {
-            fill_whole(path, fill).map_err(WriteError::at(path))?;
+            fill_whole(path, |out| audience.fill(out, fill)).map_err(WriteError::at(path))?;
             accesses::report(Access::Write, path);
             Ok(path.file_name().and_then(|name| name.to_str()).filter(|_| path.is_file()))
         })

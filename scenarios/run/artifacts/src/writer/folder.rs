@@ -13,6 +13,7 @@ use diagnostics::PathText;
 use host_files::accesses::{self, Access};
 use panics::Crash;
 
+use super::Audience;
 use super::inputs::Protected;
 use super::place::Place;
 use super::staging::{Staging, beside, crash_in};
@@ -22,6 +23,7 @@ use crate::unlisted;
 /// A folder into which files are being written.
 pub struct Output {
     source: Source,
+    audience: Audience,
     folder: PathBuf,
     place: Place,
     /// What the manifest says that the script has read.
@@ -53,7 +55,7 @@ fn cannot_write(path: &Path, error: &dyn std::fmt::Display) -> String {
 
 impl Output {
     /// Starts writing files of this source. Waits while another process writes into the same folder.
-    pub fn open(place: &Place, source: Source) -> Result<Output, String> {
+    pub fn open(place: &Place, source: Source, audience: Audience) -> Result<Output, String> {
         let (folder, staging) = loop {
             let folder = place.choose(&source);
             let staging = Staging::open(&folder).map_err(|error| cannot_write(&folder, &error))?;
@@ -66,6 +68,7 @@ impl Output {
         let written = Written { notes: place.note(&folder, &source).into_iter().collect(), ..Written::default() };
         Ok(Output {
             source,
+            audience,
             folder,
             place: place.clone(),
             listed_inputs: Vec::new(),
@@ -79,7 +82,16 @@ impl Output {
     /// Writes a file; `name` may begin with folders. If that fails, its earlier version stays, and the others are still
     /// written.
     pub fn add(&mut self, name: &str, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
-        match self.staging.add(name, fill) {
+        self.stage(name, &self.audience.clone(), fill);
+    }
+
+    /// The same for a file that would not work with a replacement: a copy, an asset, data that is masked already.
+    pub fn add_unmasked(&mut self, name: &str, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
+        self.stage(name, &Audience::Author, fill);
+    }
+
+    fn stage(&mut self, name: &str, audience: &Audience, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
+        match self.staging.add(name, audience, fill) {
             Ok(entry) => self.staged.push((name.to_owned(), entry)),
             Err(error) => match crash_in(&error) {
                 Some(crash) => self.note_crash(name, crash),
@@ -272,7 +284,7 @@ mod tests {
         }
 
         fn run(&self, files: &[(&str, &str)]) -> Written {
-            let mut output = Output::open(&Place::folder(self.0.clone()), SOURCE).unwrap();
+            let mut output = Output::open(&Place::folder(self.0.clone()), SOURCE, Audience::PUBLIC).unwrap();
             for (name, text) in files {
                 output.add(name, |out| out.write_all(text.as_bytes()));
             }
@@ -367,7 +379,7 @@ mod tests {
     fn a_file_that_fails_keeps_its_earlier_version_and_the_others_are_written() {
         let folder = Folder::new("fails");
         folder.run(&[("trace.jsonl", "one")]);
-        let mut output = Output::open(&Place::folder(folder.0.clone()), SOURCE).unwrap();
+        let mut output = Output::open(&Place::folder(folder.0.clone()), SOURCE, Audience::PUBLIC).unwrap();
         output.add("trace.jsonl", |out| out.write_all(b"half").and(Err(io::ErrorKind::StorageFull.into())));
         output.add("transcript.txt", |out| out.write_all(b"two"));
         let written = output.finish();

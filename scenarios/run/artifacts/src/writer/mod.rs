@@ -9,8 +9,10 @@
 //! | wavetank, in an output folder | [`Output`] | its own unedited files; beside others the new one gets a number |
 //! | wavetank, anywhere else | [`Batch`] | its own unedited files; others are an error |
 //!
-//! Only [`update`] and `remove` change an input, because the user has asked for that.
+//! Only [`update`] and `remove` change an input, because the user has asked for that. Each file has an [`Audience`];
+//! one that grows is for its author.
 
+mod audience;
 mod batch;
 mod folder;
 mod growing;
@@ -26,6 +28,7 @@ use std::path::{Path, PathBuf};
 use diagnostics::{Diagnostic, PathText};
 use host_files::accesses::{self, Access};
 
+pub use self::audience::Audience;
 pub use self::batch::Batch;
 pub use self::folder::{Output, Written};
 pub use self::growing::Growing;
@@ -88,16 +91,16 @@ pub fn check(path: &Path) -> Result<(), WriteError> {
 }
 
 /// Writes a file that the user has named.
-pub fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), WriteError> {
+pub fn write(path: &Path, content: impl AsRef<[u8]>, audience: &Audience) -> Result<(), WriteError> {
     check(path)?;
-    update(path, content)?;
+    update(path, content, audience)?;
     accesses::report(Access::Write, path);
     Ok(())
 }
 
 /// Replaces an input, for `--update`.
-pub fn update(path: &Path, content: impl AsRef<[u8]>) -> Result<(), WriteError> {
-    fill_whole(path, |out| out.write_all(content.as_ref())).map_err(WriteError::at(path))
+pub fn update(path: &Path, content: impl AsRef<[u8]>, audience: &Audience) -> Result<(), WriteError> {
+    fill_whole(path, |out| audience.fill(out, |out| out.write_all(content.as_ref()))).map_err(WriteError::at(path))
 }
 
 /// Removes an input, such as an obsolete snapshot. One that is gone already is no error.
@@ -115,7 +118,7 @@ pub fn written_in(folder: &Path, source: &Source) -> Vec<PathBuf> {
 }
 
 /// Writes a file where there is none, and creates its folder.
-pub fn create(path: &Path, content: impl AsRef<[u8]>, readers: Readers) -> Result<(), WriteError> {
+pub fn create(path: &Path, content: impl AsRef<[u8]>, readers: Readers, audience: &Audience) -> Result<(), WriteError> {
     check(path)?;
     path.parent().map_or(Ok(()), fs::create_dir_all).map_err(WriteError::at(path))?;
 
@@ -129,7 +132,7 @@ pub fn create(path: &Path, content: impl AsRef<[u8]>, readers: Readers) -> Resul
     match options.write(true).create_new(true).open(path).map(drop) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => Err(WriteError::Exists(path.to_owned())),
         Err(error) => Err(WriteError::System(path.to_owned(), error)),
-        Ok(()) => update(path, content).inspect_err(|_| drop(fs::remove_file(path))),
+        Ok(()) => update(path, content, audience).inspect_err(|_| drop(fs::remove_file(path))),
     }
 }
 

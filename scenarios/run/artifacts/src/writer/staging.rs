@@ -11,6 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use panics::Crash;
 
+use super::Audience;
 use crate::manifest::{Digesting, Entry, Manifest};
 
 /// Prefix of the temporary subfolders.
@@ -56,14 +57,19 @@ impl Staging {
     }
 
     /// Writes a file; `name` may begin with folders.
-    pub fn add(&self, name: &str, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<Entry> {
+    pub fn add(
+        &self,
+        name: &str,
+        audience: &Audience,
+        fill: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> io::Result<Entry> {
         let path = self.path.join(name);
         let write = || -> io::Result<Entry> {
             let opened = lock_opened();
             fs::create_dir_all(path.parent().unwrap_or(&self.path))?;
             let mut out = BufWriter::new(Digesting::new(File::create(&path)?));
             drop(opened);
-            panics::contain(|| fill(&mut out)).map_err(io::Error::other)??;
+            panics::contain(|| audience.fill(&mut out, fill)).map_err(io::Error::other)??;
             Ok(out.into_inner().map_err(io::IntoInnerError::into_error)?.entry(name))
         };
 

@@ -1,0 +1,104 @@
+//! For whom a file is, and the one place where private text is taken out of a file for others.
+
+use std::io::{self, Write};
+
+use private_text::Mask;
+
+/// How PNG, GIF, PDF and Parquet files begin. A replacement would damage them, so they are made from masked texts.
+const BINARY: [&[u8]; 4] = [b"\x89PNG", b"GIF8", b"%PDF-", b"PAR1"];
+
+/// Who is to read a file. There is no default, so that each output has to say it.
+#[derive(Clone, Debug)]
+pub enum Audience {
+    /// The file is written without the text that the mask knows.
+    Others(Mask),
+    Author,
+}
+
+impl Audience {
+    /// For a file that is made only of text which is published, or masked already, as that of a stored run is.
+    pub const PUBLIC: Audience = Audience::Others(Mask::NONE);
+
+    /// Passes on what `fill` writes, as far as this audience may read it.
+    pub(super) fn fill(
+        &self,
+        out: &mut dyn Write,
+        fill: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let mask = match self {
+            Audience::Others(mask) if !mask.is_empty() => mask,
+            _ => return fill(out),
+        };
+        let mut masking = Masking { mask, out, line: Vec::new(), is_binary: None };
+        fill(&mut masking)?;
+        masking.pass_line()
+    }
+}
+
+/// Holds only one line at a time, because a file may be too large for memory.
+struct Masking<'a> {
+    mask: &'a Mask,
+    out: &'a mut dyn Write,
+    line: Vec<u8>,
+    /// `None` during the first line.
+    is_binary: Option<bool>,
+}
+
+impl Masking<'_> {
+    fn pass_line(&mut self) -> io::Result<()> {
+        let line = std::mem::take(&mut self.line);
+        if *self.is_binary.get_or_insert_with(|| BINARY.iter().any(|start| line.starts_with(start))) {
+            return self.out.write_all(&line);
+        }
+        for chunk in line.utf8_chunks() {
+            self.out.write_all(self.mask.hide_in_file(chunk.valid()).as_bytes())?;
+            self.out.write_all(chunk.invalid())?;
+        }
+        Ok(())
+    }
+}
+
+impl Write for Masking<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
+            self.line.extend_from_slice(piece);
+            if piece.ends_with(b"\n") {
+                self.pass_line()?;
+            }
+        }
+        Ok(bytes.len())
+    }
+
+    /// An unfinished line stays, since it may end within a value.
+    fn flush(&mut self) -> io::Result<()> {
+        self.out.flush()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use private_text::Origins;
+
+    use super::*;
+
+    /// Writes the content byte by byte.
+    fn write(audience: &Audience, content: &[u8]) -> Vec<u8> {
+        let mut written = Vec::new();
+        let fill = |out: &mut dyn Write| content.chunks(1).try_for_each(|byte| out.write_all(byte).and(out.flush()));
+        audience.fill(&mut written, fill).unwrap();
+        written
+    }
+
+    #[test]
+    fn others_get_text_without_private_values_and_pictures_as_they_are() {
+        let mut origins = Origins::new();
+        origins.add_setting("Tulip7Harbour9x");
+        let others = Audience::Others(origins.make_mask());
+
+        let text = b"a Tulip7Harbour9x\n\xff Tulip7Harbour9x";
+        assert_eq!(write(&others, text), b"a (hidden)\n\xff (hidden)");
+        assert_eq!(write(&Audience::Author, text), text);
+        let picture = b"%PDF-1.7\nTulip7Harbour9x\n";
+        assert_eq!(write(&others, picture), picture);
+    }
+}
