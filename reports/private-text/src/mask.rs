@@ -53,6 +53,11 @@ impl Mask {
         self.replace(text, Patterns::find_in_text).into_owned()
     }
 
+    /// [`Mask::hide`] for each line, so that a stored output has as many lines as one in which nothing is private.
+    pub fn hide_lines(&self, text: &str) -> String {
+        Vec::from_iter(text.split('\n').map(|line| self.hide(line))).join("\n")
+    }
+
     /// Hides the distinctive values in a file, or in a line of it. JSON, HTML and CSV stay valid.
     pub fn hide_in_file<'a>(&self, text: &'a str) -> Cow<'a, str> {
         self.replace(text, Patterns::find_in_file)

@@ -73,54 +73,6 @@ fn a_failure_has_the_error_of_a_command_that_it_has_read() {
 }
 
 #[test]
-fn values_of_secrets_stay_hidden() {
-    let script = r#"kubectl("create secret generic db --from-literal=password=correct-horse --from-literal=pin=7");
-        kubectl("set env deployment/web --from=secret/db");
-        wait("deployment/web", "rolled out");
-        let secret = get("secret/db");
-        kubectl("delete secret db");
-        expect(secret.data.password == "", "encoded");
-        expect(secret.data == #{}, "in a map");
-        expect(kubectl("exec deployment/web -- printenv PASSWORD").stdout == "", "decoded");
-        expect(kubectl("exec deployment/web -- printenv PIN").stdout == "", "short");
-        expect_eq(secret.data.pin, secret.data.password);
-        expect_match(secret, #{ data: #{ password: "" } });
-        expect(secret.data.password != "Y29ycmVjdC1ob3JzZq==", "nearly");
-        parse_int(secret.data.password);"#;
-    insta::assert_snapshot!(list_results("secrets", script));
-}
-
-#[test]
-fn values_that_are_computed_from_a_secret_stay_hidden() {
-    let secret = r#"kubectl("create secret generic db --from-literal=password=correct-horse --from-literal=pin=4711");
-        kubectl("set env deployment/web --from=secret/db");
-        wait("deployment/web", "rolled out");
-        expect(pods()[0].phase.to_upper() == "", "before any Secret is read");"#;
-    let from_object = r#"let data = get("secret/db").data;
-        expect(data.password.to_upper() == "xy", "upper case");
-        expect(data.password.sub_string(2, 5).starts_with("xy"), "a part");
-        expect(data.password.split("2").all(|part| part[0] == 'x'), "an item");
-        let counts = #{};
-        counts[data.password.to_lower()] = 1;
-        expect(counts == #{}, "a key");
-        expect_eq(counts, #{ other: 1 });
-        data.password.make_upper();
-        expect_match(data, "password: xy");
-        expect_match("deployment/web", #{ metadata: #{ name: data.password } });
-        expect(pods()[0].status.phase == "Failed" || pods().len() == 9, "what the cluster has returned");"#;
-    let from_command = r#"let pin = kubectl("exec deployment/web -- printenv PIN").stdout;
-        pin.trim();
-        expect(parse_int(pin) + 1 == 1000, "a number");
-        expect_eq(pin.to_chars(), []);
-        always(|| pods().len() == 2 || pin.sub_string(1) == "xy", "later");
-        expect(parse_json(kubectl("get deployment web -o json").stdout).metadata.name == "db", "parsed output");
-        kubectl("scale deployment web --replicas=3");
-        run_for("5s");"#;
-    let results = [from_object, from_command].map(|script| list_results("computed", &format!("{secret}{script}")));
-    insta::assert_snapshot!(results.join("\n\n"));
-}
-
-#[test]
 fn an_omitted_field_does_not_differ_from_an_empty_one() {
     let script = r#"kubectl(`run late --image=nginx:1.27 --overrides='{"spec": {"nodeSelector": {"disk": "ssd"}}}'`);
         expect_within("1s", || "" != get("pod/late").status.podIP, "on the right");

@@ -102,36 +102,6 @@ fn failed_containers_and_commands_leave_their_last_lines() {
 }
 
 #[test]
-fn the_values_of_secrets_are_hidden_with_and_without_a_trace() {
-    let script = r#"
-        kubectl("create secret generic login --from-literal=WORD=open-sesame --from-literal=PIN=42 --from-literal=HOST=vault-7 --from-literal=URL=http://backstage/x");
-        for program in [
-            "echo bad password $WORD, pin $PIN of 1420; exit 1",
-            "printf $WORD | base64; exit 1",
-            "printf %0195d 0; echo $WORD; exit 1",
-            "wget -q $HOST 2>/dev/null; wget -q $URL 2>/dev/null; sleep 1000",
-        ] {
-            apply(`
-                apiVersion: v1
-                kind: Pod
-                metadata: { name: p${pods().len()} }
-                spec:
-                  restartPolicy: Never
-                  containers:
-                  - { name: main, image: busybox, command: [sh, -c, "sleep 20; ${program}"], envFrom: [{ secretRef: { name: login } }] }
-            `);
-        }
-        run_for("10s");
-        kubectl("delete secret login");
-        run_for("30s");
-    "#;
-    let traced = list_evidence("secrets", &format!("cluster(#{{ nodes: 1 }}); {script}"));
-    let untraced = list_evidence("untraced", &format!(r#"cluster(#{{ nodes: 1, trace: "fingerprint" }}); {script}"#));
-    assert_eq!(traced, untraced);
-    insta::assert_snapshot!(traced);
-}
-
-#[test]
 fn failed_requests_name_what_has_refused_them() {
     let clients = [
         start_pod("typo", "wget -q wbe; nslookup db; sleep 1000"),

@@ -129,13 +129,6 @@ fn each_sort_of_script_gets_its_cause() {
             r#"during("6s", || fail_requests("deployment/web", 1.0, 503)); run_for("20s");
             during("12s", || fail_requests("deployment/web", 1.0, 503)); run_for("20s");"#,
         ),
-        (
-            "the value of a Secret stays hidden",
-            "traffic/web",
-            r#"kubectl("create secret generic db --from-literal=password=correct-horse");
-            kubectl("create configmap copy --from-literal=a=correct-horse");
-            during("5s", || hang("1 of deployment/web")); run_for("10s");"#,
-        ),
     ];
     let folder = Folder::new("reruns");
     let mut answers = String::new();

@@ -108,7 +108,10 @@ impl Bench<'_> {
                 let [from, to] = [from, to].map(|at| record.find_instant(&self.describe_moment(at)));
                 measure_trouble(session, self.gauge, (from, to))
             }
-            _ => run.reports.first().map_or(Outcome::EndedEarly, |report| Outcome::Failed(report.message.clone())),
+            _ => run
+                .reports
+                .first()
+                .map_or(Outcome::EndedEarly, |report| Outcome::Failed(run.mask().hide(&report.message))),
         };
         (self.progress)();
         let events = run.session.as_ref().map_or(0, |session| session.statistics().events);

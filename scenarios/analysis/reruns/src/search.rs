@@ -127,7 +127,7 @@ impl<'a> Search<'a> {
 fn describe_difference(run: &Run) -> String {
     let difference = "the script does not give the same run again";
     match run.reports.first() {
-        Some(report) => format!("{difference} ({})", script::words::one_line(&report.message)),
+        Some(report) => format!("{difference} ({})", script::words::one_line(&run.mask().hide(&report.message))),
         None => difference.to_owned(),
     }
 }

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use private_text::Mask;
 use rhai::Dynamic;
 use simulation::session::Nanos;
 
@@ -23,7 +24,7 @@ pub struct CallId {
 #[derive(Clone, Debug)]
 pub struct StepCall {
     pub id: CallId,
-    /// Such as `crash("node/worker-1")`, on one line and without the values of Secrets.
+    /// Such as `crash("node/worker-1")`, on one line and without private text.
     pub text: String,
     pub began: Nanos,
     /// When the script went on.
@@ -45,6 +46,8 @@ pub struct StepRecord {
     timeouts: BTreeSet<Site>,
     /// The error that has stopped the script.
     pub(crate) error_at: Option<Place>,
+    /// That of the run. Its reruns have the same.
+    pub(crate) mask: Mask,
 }
 
 /// An instant of one run, in a form that also fits a run whose waits take another time.

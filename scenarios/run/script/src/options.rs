@@ -27,6 +27,8 @@ pub struct Options {
     pub until: Nanos,
     /// Values for the script's settings, in the order given; the last of a name wins.
     pub settings: Vec<(String, String)>,
+    /// The names of the settings that are the axes of a sweep. Its tables show their values, so those are not private.
+    pub varied: Vec<String>,
     /// Limits on the script's resources.
     pub limits: Limits,
     /// Ends the run early when it is set.
@@ -53,6 +55,7 @@ impl Default for Options {
             overrides,
             until: DEFAULT_HORIZON,
             settings,
+            varied: Vec::new(),
             limits: Limits::default(),
             interrupt: Interrupt::default(),
             offline: Vec::new(),

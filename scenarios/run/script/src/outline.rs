@@ -1,13 +1,11 @@
 //! What a script did, in order and with instants: a snapshot divides it into steps.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use figures::offers::Offers;
-use import::SecretMask;
 use page::Generated;
+use private_text::Mask;
 use simulation::session::Nanos;
 use wavetank_reports::canvas::Scene;
 
@@ -16,13 +14,12 @@ use crate::variation::CallRecord;
 #[derive(Clone, Debug, Default)]
 pub struct Outline {
     pub parts: Vec<Part>,
-    /// The texts of the script and its modules. This field and the next five are filled only if states are recorded.
+    /// The texts of the script and its modules. This field and the next four are filled only if states are recorded.
     pub sources: Vec<String>,
     /// The files that it has read.
     pub inputs: Vec<PathBuf>,
     pub times: ScriptTimes,
     pub generated: Generated,
-    pub secrets: PrivateValues,
     /// The revision of etcd up to which `generated` has the values of objects.
     pub recorded_revision: u64,
     /// The commands that the condition of a wait has run, by their indexes in the run's commands.
@@ -43,22 +40,7 @@ pub struct Outline {
     pub offer_errors: Vec<String>,
     /// Filled only in a run with a variation.
     pub calls: CallRecord,
-}
-
-/// The values of the run's Secrets that the script does not spell out. A file beside the script must not reveal them.
-#[derive(Clone, Default)]
-pub struct PrivateValues(pub(crate) Option<Arc<SecretMask>>);
-
-impl PrivateValues {
-    pub fn hide(&self, text: &str) -> String {
-        self.0.as_ref().map_or_else(|| text.to_owned(), |mask| mask.hide(text))
-    }
-}
-
-impl fmt::Debug for PrivateValues {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(SecretMask::HIDDEN)
-    }
+    pub(crate) mask: Mask,
 }
 
 /// The times that the script has been given.

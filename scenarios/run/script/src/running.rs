@@ -3,8 +3,9 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use inputs::files::{InputRecord, UserFiles};
+use inputs::files::UserFiles;
 use panics::Crash;
+use private_text::Mask;
 use rhai::packages::{Package, StandardPackage};
 use rhai::{AST, Dynamic, Engine, EvalAltResult, OptimizationLevel, Scope};
 use simulation::number::with_commas;
@@ -41,7 +42,7 @@ use crate::{project, standing, words};
 
 /// What a run has produced.
 pub struct Run {
-    /// The transcript, up to the end or to the error.
+    /// The transcript, up to the end or to the error, without private text. The watcher has got it as it was printed.
     pub transcript: Transcript,
     /// The cluster as the script left it, if it made one.
     pub session: Option<Session>,
@@ -75,6 +76,11 @@ pub struct Run {
 }
 
 impl Run {
+    /// The private text, which no file for others may have.
+    pub fn mask(&self) -> &Mask {
+        &self.outline.mask
+    }
+
     /// The report of the panic that has ended the run, if one has. The session may then be in the middle of an event.
     pub fn crash(&self) -> Option<&Report> {
         self.reports.iter().find(|report| report.is_crash())
@@ -129,8 +135,8 @@ fn run_to_end(host: Host, script: &Script, kept: Kept<'_>) -> Run {
 
 fn run_shared(shared: &Shared, script: &Script, kept: Kept<'_>) -> Run {
     let mut host = borrow(shared);
-    let inputs = host.options.overrides.record_states.then(InputRecord::default);
-    let files = &inputs.iter().fold(host.files.of_script(&script.folder, script.is_page()), UserFiles::recorded_in);
+    let inputs = host.has_snapshot().then(|| host.inputs.clone());
+    let files = &host.files.of_script(&script.folder, script.is_page());
     host.files = files.clone();
     host.is_recording = crate::recorded::options(&script.text).is_some();
     host.options.overrides.folder.clone_from(&script.folder);
@@ -315,10 +321,6 @@ fn execute(
     }
     point_at_cluster_key(&mut report, names, &sources);
     let mut host = borrow(host);
-    // The error of `parse_int` quotes its argument, which may be a secret.
-    if matches!(error.unwrap_inner(), EvalAltResult::ErrorArithmetic(..)) {
-        report.message = host.make_mask().hide(&report.message);
-    }
     let place = host.in_source(report.place.clone());
     // This fails if the transcript is full; the report has the error as well.
     let _ = host.say(Kind::Failed, &format!("✗ the script stopped: {}   {place}", words::one_line(&report.message)));
@@ -433,7 +435,6 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
     }
     host.leave_fork();
     host.conclude_generated();
-    host.mask_steps();
     if reports.is_empty() && host.options.interrupt.signal().is_none() {
         standing::conclude(&mut host);
     }
@@ -464,6 +465,7 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
     {
         session.undo_deletion();
     }
+    host.conclude_mask();
     Run {
         transcript: std::mem::take(&mut host.transcript),
         commands,
@@ -474,7 +476,7 @@ fn finish(host: &Shared, names: &Names, reports: Vec<Report>) -> Run {
         warnings,
         notices,
         forks: host.take_forks(),
-        page: host.page.take().map(page::Following::finish),
+        page: host.page.take().map(|following| following.finish().with_mask(&host.outline.mask)),
         charts: std::mem::take(&mut host.charts),
         outcome: host.outcome.take(),
         futures: host.futures.take(),

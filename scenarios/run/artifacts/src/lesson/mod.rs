@@ -284,12 +284,12 @@ impl Lesson {
         Lesson {
             name: name.to_owned(),
             parts,
-            assumed: run.notices.assumptions.lines(),
+            assumed: run.notices.assumptions.lines().iter().map(|line| run.mask().hide(line)).collect(),
             untyped: Vec::new(),
             unused: Vec::new(),
             spans: Vec::new(),
             pictures: Vec::new(),
-            error: run.reports.first().map(|report| report.message.clone()),
+            error: run.reports.first().map(|report| run.mask().hide(&report.message)),
             end: run.session.as_ref().map_or(0, |session| session.now()),
         }
     }

@@ -63,7 +63,7 @@ pub(super) fn parts(run: &Run, page: &PageRun, file: &str) -> Vec<Part> {
     }
     // The transcript has only the first few assumptions of a type.
     for (line, text) in run.notices.assumptions.all().iter().filter_map(|one| Some((one.line()?, one.text()))) {
-        building.said.entry(line).or_default().push(Meaning::Caveat(text));
+        building.said.entry(line).or_default().push(Meaning::Caveat(run.mask().hide(&text)));
     }
     // A placeholder may be in every command; readers need to hear of it once.
     let mut seen = BTreeSet::new();

@@ -96,7 +96,8 @@ impl Stage {
         options.overrides.folder.clone_from(&script.folder);
         options.overrides.seed = seed;
         let lines = Arc::new(Mutex::new(Vec::new()));
-        let host = Arc::new(Mutex::new(Host::new(files.clone(), options.clone(), Box::new(Collecting(lines.clone())))));
+        let host = Arc::new(Mutex::new(Host::new(files, options.clone(), Box::new(Collecting(lines.clone())))));
+        let files = borrow(&host).files.clone();
         let texts = imports::Texts::default();
         lock(&texts).insert(script.name.clone(), script.text.clone());
         let mut engine = running::engine(&host, script, &options, texts.clone());

@@ -4,23 +4,18 @@
 //! variables and calls. So a message has the comparison that decided, and never one that was merely the latest.
 //!
 //! * `code` – an expression as text; `missing` – errors that mean "not yet"; `commands` – errors of commands.
-//! * `secrets` – the Secrets of the run; `screen` – the values that stay hidden.
 
 pub(crate) mod code;
 pub(crate) mod commands;
 pub(crate) mod missing;
-pub(crate) mod screen;
-pub(crate) mod secrets;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use import::SecretMask;
 use rhai::{Array, Dynamic, ImmutableString, Map};
 use serde_json::Value;
 
 use self::commands::CommandErrors;
-use self::screen::Screen;
 use crate::convert::to_script;
 use crate::json_text;
 use crate::object::Object;
@@ -124,72 +119,59 @@ impl Evidence {
         Evidence::Item { item, result, count, inner: inner.filter(|inner| inner.measure_depth() < MAX_DEPTH) }
     }
 
-    pub fn describe(&self, screen: Screen<'_>) -> String {
-        let mask = screen.mask;
-        let show = |value| show_value(value, screen, 0);
+    pub fn describe(&self) -> String {
+        let show = |value| show_value(value, 0);
         match self {
             Evidence::Comparison { code, result, operator, operands: [left, right] } => {
-                let code = hide_in_literals(code, mask);
-                if let Some(difference) = describe_difference(left, right, screen) {
+                if let Some(difference) = describe_difference(left, right) {
                     return format!("{code} is {result}: {difference}");
                 }
                 let values = format!("{} {operator} {}", show(left), show(right));
-                if code == values { format!("{code} is {result}") } else { format!("{code} is {result}: {values}") }
+                if code.as_str() == values {
+                    format!("{code} is {result}")
+                } else {
+                    format!("{code} is {result}: {values}")
+                }
             }
-            Evidence::MissingField { code, result } => {
-                format!("{} is {result}: the field does not exist", hide_in_literals(code, mask))
-            }
+            Evidence::MissingField { code, result } => format!("{code} is {result}: the field does not exist"),
             Evidence::Search { method, result, operands: [text, part] } => {
                 format!("{}.{method}({}) is {result}", show(text), show(part))
             }
-            Evidence::Flag { code, result } => format!("{} is {result}", hide_in_literals(code, mask)),
+            Evidence::Flag { code, result } => format!("{code} is {result}"),
             Evidence::Item { item, result, count, inner } => {
-                let why = inner.as_ref().map_or(format!("the closure is {result}"), |inner| inner.describe(screen));
+                let why = inner.as_ref().map_or(format!("the closure is {result}"), |inner| inner.describe());
                 let all = if *count > 1 { format!("{result} for all {count} items; ") } else { String::new() };
                 format!("{all}for {}, {why}", show(item))
             }
             Evidence::CommandError(lines) => {
-                // The cluster has returned these lines, so the script has not computed them.
-                let shown = Vec::from_iter(lines.iter().map(|line| shorten(&mask.hide(line))));
+                let shown = Vec::from_iter(lines.iter().map(|line| shorten(line)));
                 format!("the command failed: {}", shown.join(" … "))
             }
-            Evidence::Parts(parts) => Vec::from_iter(parts.iter().map(|part| part.describe(screen))).join("; "),
+            Evidence::Parts(parts) => Vec::from_iter(parts.iter().map(|part| part.describe())).join("; "),
         }
     }
 }
 
 /// A value as a script would write it. An object of the cluster is only named.
-fn show_value(value: &Dynamic, screen: Screen<'_>, depth: usize) -> String {
+fn show_value(value: &Dynamic, depth: usize) -> String {
     if let Some(object) = value.read_lock::<Object>() {
         return format!("{}/{}", object.json()["kind"].as_str().unwrap_or("object").to_lowercase(), object.name());
     }
     if let Some(text) = value.read_lock::<ImmutableString>() {
-        return format!("{:?}", shorten(&screen.show_text(&text)));
+        return format!("{:?}", shorten(&text));
     }
     if let Some(items) = value.read_lock::<Array>() {
-        return format!("[{}]", join_items(items.iter().map(|item| show_value(item, screen, depth + 1)), depth));
+        return format!("[{}]", join_items(items.iter().map(|item| show_value(item, depth + 1)), depth));
     }
     if let Some(map) = value.read_lock::<Map>() {
-        let entries =
-            map.iter().map(|(key, item)| format!("{}: {}", show_key(key, screen), show_value(item, screen, depth + 1)));
+        let entries = map.iter().map(|(key, item)| format!("{}: {}", key.escape_debug(), show_value(item, depth + 1)));
         return format!("#{{{}}}", join_items(entries, depth));
     }
-    if let Ok(number) = value.as_int().map(|integer| integer as f64).or(value.as_float()) {
-        return screen.show_number(number, &value.to_string());
-    }
-    if value.is_unit() {
-        return "()".to_owned();
-    }
-    if value.is_bool() { value.to_string() } else { shorten(&screen.show_text(&value.to_string())) }
-}
-
-/// Keys are not masked, because the value of a Secret may well be a word such as `password`.
-pub(crate) fn show_key(key: &str, screen: Screen<'_>) -> String {
-    if screen.is_original(key) { key.escape_debug().to_string() } else { SecretMask::HIDDEN.to_owned() }
+    if value.is_unit() { "()".to_owned() } else { shorten(&value.to_string()) }
 }
 
 /// The first field in which two maps differ, if the maps are too large to be shown whole.
-fn describe_difference(left: &Dynamic, right: &Dynamic, screen: Screen<'_>) -> Option<String> {
+fn describe_difference(left: &Dynamic, right: &Dynamic) -> Option<String> {
     let maps = [left.read_lock::<Map>()?, right.read_lock::<Map>()?];
     if maps.iter().all(|map| map.len() <= MAX_ITEMS) {
         return None;
@@ -197,20 +179,20 @@ fn describe_difference(left: &Dynamic, right: &Dynamic, screen: Screen<'_>) -> O
     let mut path = String::new();
     let whole = [json_text::of(left), json_text::of(right)];
     let mut parts = whole.each_ref();
-    while let Some((step, inner)) = find_differing_part(parts, screen) {
+    while let Some((step, inner)) = find_differing_part(parts) {
         path += &step;
         parts = inner;
     }
-    let [left, right] = parts.map(|part| show_value(&to_script(part), screen, 0));
+    let [left, right] = parts.map(|part| show_value(&to_script(part), 0));
     Some(format!("{} is {left} on the left, and {right} on the right", path.strip_prefix('.')?))
 }
 
 /// The step to the part, such as `.spec` or `[0]`, and its two values.
-fn find_differing_part<'a>([left, right]: [&'a Value; 2], screen: Screen<'_>) -> Option<(String, [&'a Value; 2])> {
+fn find_differing_part([left, right]: [&Value; 2]) -> Option<(String, [&Value; 2])> {
     match (left, right) {
         (Value::Object(one), Value::Object(other)) => {
             let key = one.keys().chain(other.keys()).find(|key| left[key] != right[key])?;
-            Some((format!(".{}", show_key(key, screen)), [&left[key], &right[key]]))
+            Some((format!(".{}", key.escape_debug()), [&left[key], &right[key]]))
         }
         (Value::Array(one), Value::Array(other)) => {
             let index = (0..one.len().max(other.len())).find(|index| left[index] != right[index])?;
@@ -218,15 +200,6 @@ fn find_differing_part<'a>([left, right]: [&'a Value; 2], screen: Screen<'_>) ->
         }
         _ => None,
     }
-}
-
-/// Hides values only between double quotes, because a Secret may well hold a word such as `false`.
-pub(crate) fn hide_in_literals(code: &str, mask: &SecretMask) -> String {
-    let mut pieces = Vec::from_iter(code.split('"').map(str::to_owned));
-    for literal in pieces.iter_mut().skip(1).step_by(2) {
-        *literal = mask.hide(literal);
-    }
-    pieces.join("\"")
 }
 
 fn join_items(items: impl ExactSizeIterator<Item = String>, depth: usize) -> String {

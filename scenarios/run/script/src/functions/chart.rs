@@ -3,12 +3,13 @@
 use figures::chart_request::{AnyKind, ChartError, FigureRequest, Picture, is_numbered, named_scenes};
 use figures::figure_text::{self, Syntax};
 use figures::film_request::{self, FilmError, Output};
+use private_text::Mask;
 use rhai::{Array, Dynamic, Map};
 use simulation::target::{Target, TargetError};
 use simulation::transcript::Kind as Line;
 use wavetank_reports::architecture::Film;
 use wavetank_reports::canvas::Scene;
-use wavetank_reports::drawing::figure::Figure;
+use wavetank_reports::drawing::figure::{Description, Figure, Span};
 use wavetank_reports::font::MissingGlyphs;
 
 use super::futures;
@@ -132,7 +133,38 @@ pub(super) fn lay_out(
         return Err(Problem::of(FilmError::NoFrames.diagnostic()).into());
     }
 
-    let mut host = borrow(call.host);
+    borrow(call.host).draw_masked(|host, mask| {
+        hide_in_description(&mut request.description, mask);
+        draw(host, call.main, request, forks)
+    })
+}
+
+/// Events are named by the texts of marks, which the trace has hidden in the same way.
+fn hide_in_description(description: &mut Description, mask: &Mask) {
+    let Description { title, subtitle, names, from, to, zero, rows, marks, brackets, notes, steps, arrows, at, .. } =
+        description;
+    let mut texts: Vec<&mut String> = [title, subtitle, from, to, zero].into_iter().flatten().collect();
+    texts.extend([names, steps].into_iter().flatten().flatten());
+    texts.extend(rows.iter_mut().flatten().flat_map(|rows| &mut rows.name));
+    for note in [marks, at].into_iter().flatten().flatten().chain(notes) {
+        texts.extend([&mut note.at, &mut note.text]);
+    }
+    for arrow in arrows {
+        texts.extend([&mut arrow.from, &mut arrow.to, &mut arrow.text]);
+    }
+    for bracket in brackets.iter_mut().flatten() {
+        texts.push(&mut bracket.text);
+        if let Span::Between { from, to } = &mut bracket.span {
+            texts.extend([from, to]);
+        }
+    }
+    for text in texts {
+        *text = mask.hide(text);
+    }
+}
+
+/// `main` is the path of the script.
+fn draw(host: &mut Host, main: &str, request: FigureRequest, forks: Option<&[usize]>) -> Result<Drawn, DrawError> {
     let theme = host.theme()?;
     if request.moves {
         let theme = theme.with_framing(request.framing);
@@ -146,7 +178,7 @@ pub(super) fn lay_out(
         let materials = (1..).zip(sessions).map(|(number, session)| request.read(session, &format!("run {number}")));
         request.draw(&materials.collect::<Result<Vec<_>, ChartError>>()?, &theme)?
     } else {
-        let title = call.main.rsplit('/').next().and_then(|name| name.split('.').next()).unwrap_or_default();
+        let title = main.rsplit('/').next().and_then(|name| name.split('.').next()).unwrap_or_default();
         let session = &*host.session()?;
         let shown = session.clusters().and_then(|clusters| clusters.deleted()).unwrap_or(session);
         request.figure(shown, title, &theme)?

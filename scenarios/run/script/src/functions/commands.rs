@@ -94,10 +94,8 @@ pub(super) fn register_fields(engine: &mut Engine, host: &Shared) {
     let of = host.clone();
     engine.register_get("output", move |handle: &mut Handle| {
         let mut host = borrow(&of);
-        let output = Dynamic::from(host.processes.get(&handle.0).map_or("", |process| &process.output).to_owned());
         host.note_read();
-        host.note_result(&output);
-        output
+        Dynamic::from(host.processes.get(&handle.0).map_or("", |process| &process.output).to_owned())
     });
     let of = host.clone();
     engine.register_get("running", move |context: NativeCallContext<'_>, handle: &mut Handle| -> Fallible<bool> {

@@ -1,6 +1,5 @@
 //! Expectations that say how a value differs from the expected one.
 
-use import::SecretMask;
 use rhai::{Array, Dynamic};
 use serde_json::Value;
 use simulation::duration;
@@ -10,15 +9,14 @@ use simulation::session::effects::note_waited;
 use super::checks::record;
 use super::field_reads::{fill_omitted, find_type};
 use super::{Call, Chapter, Function, Receiver, Returns};
-use crate::convert::{to_json, to_script};
+use crate::convert::to_json;
 use crate::drive::{Test, pass_until};
 use crate::effects::freshness::Subject;
 use crate::errors::{Fallible, Problem};
-use crate::evidence::screen::Screen;
-use crate::evidence::{shorten, show_key};
+use crate::evidence::shorten;
 use crate::fields::comparison::NO_RESULT;
 use crate::fields::types::{Type, Types};
-use crate::host::{Host, borrow, text};
+use crate::host::{borrow, text};
 use crate::object::Object;
 use crate::reading::calls::may_expect_nothing;
 use crate::words::one_line;
@@ -68,27 +66,8 @@ fn read_data(value: &Dynamic) -> Fallible<Value> {
     }
 }
 
-/// A failure may show the fields of the objects that a check is given.
-fn note_objects(host: &mut Host, value: &Dynamic) {
-    if !host.secrets.is_screening() {
-        return;
-    }
-    if let Some(object) = value.read_lock::<Object>() {
-        host.note_field(&object, &object.to_map());
-    } else if let Some(items) = value.read_lock::<Array>() {
-        for item in items.iter() {
-            note_objects(host, item);
-        }
-    }
-}
-
-fn show(value: &Value, screen: Screen<'_>) -> String {
-    if value.is_null() { "()".to_owned() } else { shorten(&hide_secrets(value, screen).to_string()) }
-}
-
-/// Stored snapshots have the messages of checks that hold, so those messages keep their computed texts.
-fn choose_screen<'a>(host: &'a Host, mask: &'a SecretMask, has_held: bool) -> Screen<'a> {
-    if has_held { Screen::of_mask(mask) } else { host.secrets.make_screen(mask) }
+fn show(value: &Value) -> String {
+    if value.is_null() { "()".to_owned() } else { shorten(&value.to_string()) }
 }
 
 /// As in a script, 1 equals 1.0.
@@ -96,44 +75,16 @@ fn are_equal(found: &Value, expected: &Value) -> bool {
     found == expected || (found.is_f64() || expected.is_f64()) && found.as_f64() == expected.as_f64()
 }
 
-fn hide_secrets(value: &Value, screen: Screen<'_>) -> Value {
-    match value {
-        Value::String(text) => screen.show_text(text).into(),
-        Value::Number(number) if screen.originals.is_some() => {
-            let text = number.to_string();
-            let shown = screen.show_number(number.as_f64().unwrap_or(f64::MAX), &text);
-            if shown == text { value.clone() } else { shown.into() }
-        }
-        Value::Array(items) => items.iter().map(|item| hide_secrets(item, screen)).collect(),
-        Value::Object(fields) => {
-            let mut shown = serde_json::Map::new();
-            for (key, field) in fields {
-                let key = if screen.is_original(key) { key } else { SecretMask::HIDDEN };
-                shown.insert(key.to_owned(), hide_secrets(field, screen));
-            }
-            shown.into()
-        }
-        _ => value.clone(),
-    }
-}
-
 fn expect_eq(call: &Call<'_>) -> Fallible<Dynamic> {
     let [found, expected] = fill_omitted(call.host, [call.arg(0)?.clone(), call.arg(1)?.clone()]);
     if [&found, &expected].iter().all(|value| value.is_unit() && !Type::of(value).has_schema()) {
         check_missing_values(call);
     }
-    note_objects(&mut borrow(call.host), &found);
-    note_objects(&mut borrow(call.host), &expected);
     let found = read_data(&found)?;
     let expected = read_data(&expected)?;
     let is_equal = are_equal(&found, &expected);
 
-    let [found, expected] = {
-        let mut host = borrow(call.host);
-        let mask = host.make_mask();
-        let screen = choose_screen(&host, &mask, is_equal);
-        [show(&found, screen), show(&expected, screen)]
-    };
+    let [found, expected] = [show(&found), show(&expected)];
     let message = match call.args.len() {
         2 => format!("the value is {expected}"),
         _ => one_line(&call.text(2, "message")?).to_string(),
@@ -183,46 +134,35 @@ fn is_omitted_value(types: &Types, own: Type, wanted: &Value) -> bool {
 }
 
 /// A sentence about the first field that differs.
-fn find_mismatch(
-    types: &mut Types,
-    screen: Screen<'_>,
-    own: Type,
-    path: &str,
-    found: &Value,
-    wanted: &Value,
-) -> Option<String> {
+fn find_mismatch(types: &mut Types, own: Type, path: &str, found: &Value, wanted: &Value) -> Option<String> {
     let name = if path.is_empty() { "it" } else { path };
     match wanted {
         Value::Object(fields) if found.is_object() || found.is_null() && !path.is_empty() => {
             let dot = if path.is_empty() { "" } else { "." };
-            let below = |key: &str| format!("{path}{dot}{}", show_key(key, screen));
+            let below = |key: &str| format!("{path}{dot}{}", key.escape_debug());
             fields.iter().find_map(|(key, wanted)| {
                 let field = types.find_field(own, key).unwrap_or(Type::ANY);
-                find_mismatch(types, screen, field, &below(key), &found[key], wanted)
+                find_mismatch(types, field, &below(key), &found[key], wanted)
             })
         }
         Value::Array(items) if !items.is_empty() && found.is_array() => {
             let all = found.as_array()?;
             let own = types.find_item(own);
-            let unmet = items
-                .iter()
-                .find(|item| all.iter().all(|it| find_mismatch(types, screen, own, path, it, item).is_some()))?;
+            let unmet =
+                items.iter().find(|item| all.iter().all(|it| find_mismatch(types, own, path, it, item).is_some()))?;
             let same = ["name", "type"]
                 .into_iter()
                 .filter(|key| !unmet[key].is_null())
                 .find_map(|key| Some((unmet[key].as_str()?, all.iter().find(|it| it[key] == unmet[key])?)));
-            let detail =
-                same.and_then(|(key, item)| find_mismatch(types, screen, own, &format!("{path}[{key}]"), item, unmet));
-            detail.or_else(|| {
-                Some(format!("no item of {name} matches {}: it is {}", show(unmet, screen), show(found, screen)))
-            })
+            let detail = same.and_then(|(key, item)| find_mismatch(types, own, &format!("{path}[{key}]"), item, unmet));
+            detail.or_else(|| Some(format!("no item of {name} matches {}: it is {}", show(unmet), show(found))))
         }
         // The API server leaves out what is empty or zero.
         Value::Array(items) if items.is_empty() && found.is_null() => None,
         _ if found.is_null() && is_omitted_value(types, own, wanted) || are_equal(found, wanted) => None,
         _ if found.is_null() && path.is_empty() => Some("it does not exist".to_owned()),
-        _ if found.is_null() => Some(format!("{name} is missing, expected {}", show(wanted, screen))),
-        _ => Some(format!("{name} is {}, expected {}", show(found, screen), show(wanted, screen))),
+        _ if found.is_null() => Some(format!("{name} is missing, expected {}", show(wanted))),
+        _ => Some(format!("{name} is {}, expected {}", show(found), show(wanted))),
     }
 }
 
@@ -234,10 +174,6 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
     let Some(wanted) = wanted.filter(|wanted| wanted.is_object() || wanted.is_array()) else {
         return Err(call.wrong("description", "a map, or YAML text of one", call.arg(1)?).into());
     };
-    if let Ok(yaml) = call.arg(1)?.as_immutable_string_ref() {
-        borrow(call.host).secrets.note_parsed(&yaml, &to_script(&wanted));
-    }
-    note_objects(&mut borrow(call.host), call.arg(1)?);
     let target = call.arg(0)?.clone().into_string().ok();
     if target.is_none() && call.args.len() > 2 {
         let problem = Problem::new("`expect_match` was given a fixed value, which waiting cannot change");
@@ -259,13 +195,10 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
         let found = if target.is_some() { super::objects::get(&lookup)? } else { call.arg(0)?.clone() };
         subject = Subject::of(&found);
         let mut host = borrow(call.host);
-        note_objects(&mut host, &found);
         let own = find_type(&mut host, &found);
         let found = read_data(&found)?;
         unknown = find_unknown(&mut host.fields.types, own, &found, &wanted);
-        let mask = host.make_mask();
-        let Host { fields, secrets, .. } = &mut *host;
-        mismatch = find_mismatch(&mut fields.types, secrets.make_screen(&mask), own, "", &found, &wanted);
+        mismatch = find_mismatch(&mut host.fields.types, own, "", &found, &wanted);
         Ok(unknown.is_some() || mismatch.is_none())
     };
     let is_decided =
@@ -281,8 +214,7 @@ fn expect_match(call: &Call<'_>) -> Fallible<Dynamic> {
         borrow(call.host).note_state_read();
     }
 
-    let mask = borrow(call.host).make_mask();
-    let wanted = show(&wanted, choose_screen(&borrow(call.host), &mask, is_decided && unknown.is_none()));
+    let wanted = show(&wanted);
     let message = format!("{} matches {wanted}", target.as_deref().unwrap_or("the value"));
     if let Some(problem) = unknown {
         let sentences = Vec::from_iter([problem.message].into_iter().chain(problem.hint));
@@ -307,16 +239,8 @@ mod tests {
     #[test]
     fn a_mismatch_names_its_field() {
         let job = json!({"status": {"active": 2, "conditions": [{"type": "Failed", "status": "False"}]}});
-        let compare = |status: Value| {
-            find_mismatch(
-                &mut Types::default(),
-                Screen::of_mask(&SecretMask::default()),
-                Type::ANY,
-                "",
-                &job,
-                &json!({"status": status}),
-            )
-        };
+        let compare =
+            |status: Value| find_mismatch(&mut Types::default(), Type::ANY, "", &job, &json!({"status": status}));
 
         assert_eq!(
             compare(json!({"active": 2.0, "failed": 0, "ready": null, "conditions": [{"type": "Failed"}]})),
@@ -332,15 +256,7 @@ mod tests {
             compare(json!({"conditions": []})).is_some() && compare(json!({"conditions": [{"type": "X"}]})).is_some()
         );
         assert_eq!(
-            find_mismatch(
-                &mut Types::default(),
-                Screen::of_mask(&SecretMask::default()),
-                Type::ANY,
-                "",
-                &Value::Null,
-                &json!({"a": null})
-            )
-            .unwrap(),
+            find_mismatch(&mut Types::default(), Type::ANY, "", &Value::Null, &json!({"a": null})).unwrap(),
             "it does not exist"
         );
     }

@@ -47,7 +47,6 @@ pub(super) fn run_recorded(call: &Call<'_>) -> Fallible<Dynamic> {
     }
     let mut host = borrow(call.host);
     host.stop_if_failed()?;
-    host.note_result(&value);
     if host.now() > began && call.function.group != Group::Commands {
         note_waited(host.session()?);
     }

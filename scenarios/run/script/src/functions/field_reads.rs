@@ -12,8 +12,8 @@ use crate::convert::to_script;
 use crate::effects::freshness::Uses;
 use crate::effects::results::{ResultId, ResultUse};
 use crate::errors::{Fallible, Place, Problem};
+use crate::evidence::Evidence;
 use crate::evidence::missing::report_missing;
-use crate::evidence::{Evidence, hide_in_literals};
 use crate::fields::chain::is_in_scope;
 use crate::fields::comparison::{Comparison, Evaluation, compare};
 use crate::fields::rewrite::{
@@ -99,7 +99,6 @@ fn register_sources(engine: &mut Engine, shared: &Shared) {
     engine.register_fn("to_map", move |object: &mut Object| {
         let mut map = object.to_map();
         tag_manifest(&mut borrow(&host), &mut map);
-        borrow(&host).note_field(object, &map);
         map
     });
 
@@ -109,7 +108,6 @@ fn register_sources(engine: &mut Engine, shared: &Shared) {
             return Err(report_missing("JSON text", context.call_position()));
         }
         let mut value = json_text::parse(text)?;
-        borrow(&host).secrets.note_parsed(text, &value);
         tag_manifest(&mut borrow(&host), &mut value);
         Ok(value)
     });
@@ -192,9 +190,6 @@ fn read_top_level(host: &Shared, object: &Object, name: &str) -> Fallible<Dynami
         borrow(host).note_state_read();
     }
     let read = object.field(name);
-    if let Ok(value) = &read {
-        borrow(host).note_field(object, value);
-    }
     // Shortcuts need no JSON, and so no schema.
     if name == "labels" || read.as_ref().is_ok_and(|value| !value.is_map() && !value.is_array()) {
         return Ok(read?);
@@ -372,11 +367,6 @@ fn observe(host: &Shared, source: Option<&str>, comparison: &Comparison, left: &
     };
     comparison.is_in_doubt.set();
     let mut host = borrow(host);
-    let mask = host.make_mask();
-    let problem = Problem {
-        hint: problem.hint.map(|hint| hide_in_literals(&hint, &mask)),
-        message: hide_in_literals(&problem.message, &mask),
-    };
     let place = find_place(&host, source, comparison.position);
     host.fields.doubt_comparison(Doubt { place, problem, is_refuted: comparison.was_meaningful.clone() });
 }

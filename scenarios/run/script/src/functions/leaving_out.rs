@@ -114,7 +114,7 @@ fn begin_step(call: &Call<'_>, place: Place, text: String) -> Option<(usize, Opt
     let now = host.now();
     let is_command = call.function.group != Group::Faults;
     let experiment = host.experiment.as_mut()?;
-    // The run knows the value of a Secret only if the command has worked.
+    // The mask leaves what the script spells out, but a figure is shown without its script.
     let text = if text.contains("create secret") { "kubectl create secret …".to_owned() } else { text };
     let position = experiment.begin_step((place.file, place.line, place.column), text, is_command, now);
     Some((position, experiment.find_replacement(position)))

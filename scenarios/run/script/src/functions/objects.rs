@@ -230,9 +230,5 @@ pub(super) fn look<T>(
     let session = session.as_mut().ok_or_else(crate::host::no_cluster)?;
     let kind = kind_of(&kind.to_lowercase(), &session.custom_kinds()).map_err(Problem::of)?;
     session.world_mut().before_reading(kind);
-    let found = look(reading, session, kind);
-    if kind == Kind::Secret {
-        host.note_secret_given();
-    }
-    Ok(found)
+    Ok(look(reading, session, kind))
 }

@@ -37,6 +37,7 @@ fn render(call: &Call<'_>) -> Fallible<Dynamic> {
     };
 
     let mut host = borrow(call.host);
+    host.has_rendered = true;
     let objects = render_objects(&host, &path, &options)?;
     if !options.has_tests {
         host.rendered_without_tests.insert(path.to_string(), options);

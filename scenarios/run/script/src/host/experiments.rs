@@ -25,16 +25,6 @@ impl Host {
         self.experiment.as_mut().is_some_and(|experiment| experiment.excuses_timeout(place))
     }
 
-    /// Removes the values of Secrets from the texts of the steps. Only now are all of them known.
-    pub fn mask_steps(&mut self) {
-        let Some(mut experiment) = self.experiment.take() else { return };
-        let mask = self.make_mask();
-        for call in &mut experiment.record.calls {
-            call.text = super::hide_controls(&mask.hide(&call.text));
-        }
-        self.experiment = Some(experiment);
-    }
-
     /// Lets the cluster run to the end of the experiment. A trouble would otherwise seem smaller only because the
     /// script's waits were shorter. After an error that the control does not have, the run proves nothing anyway.
     pub fn complete_experiment(&mut self, error_at: Option<Place>) {

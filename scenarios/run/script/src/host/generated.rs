@@ -44,13 +44,6 @@ impl Host {
             self.record_rest();
             self.exchange(number);
         }
-
-        self.remember_secrets();
-        let mut texts = Vec::new();
-        if let Some(program) = &self.program {
-            texts.extend(crate::imports::lock(&program.texts).values().cloned());
-        }
-        self.outline.secrets.0 = self.secrets.make_mask_without(&texts).map(std::sync::Arc::new);
     }
 
     fn record_rest(&mut self) {

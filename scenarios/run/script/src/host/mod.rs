@@ -8,7 +8,7 @@
 //! * `attempts` – commands that a wait repeats; `observations` – what a condition has found.
 //! * `first_failure` – stops the script for the shell; `experiments` – ends a run that leaves steps out.
 //! * `page_forks` – the parts of a lesson that run in a fork; `clusters` – the clusters that a command has deleted.
-//! * `generated` – the values that a snapshot leaves out.
+//! * `generated` – the values that a snapshot leaves out; `mask` – the text that files for others leave out.
 //! * `text` – the file with the current call; `standstill` – stops loops that wait without letting time pass.
 
 mod attempts;
@@ -19,6 +19,7 @@ pub(super) mod expectations;
 mod experiments;
 pub(super) mod first_failure;
 mod generated;
+mod mask;
 mod notices;
 pub(super) mod observations;
 mod offers;
@@ -30,7 +31,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use command_line::tools;
-use inputs::files::UserFiles;
+use inputs::files::{InputRecord, UserFiles};
 use rhai::FnPtr;
 use simulation::duration;
 use simulation::number::with_commas;
@@ -55,7 +56,6 @@ use crate::effects::Effects;
 use crate::effects::results::ResultId;
 use crate::errors::{Fallible, Place, Problem, Report};
 use crate::evidence::RecentEvidence;
-use crate::evidence::secrets::KnownSecrets;
 use crate::experiment::Experimenting;
 use crate::fields::Fields;
 use crate::imports::lock;
@@ -81,6 +81,10 @@ pub(super) struct Host {
     pub watcher: Box<dyn Watcher>,
     pub options: Options,
     pub files: UserFiles,
+    /// What the run has read.
+    pub inputs: InputRecord,
+    /// The records of the other runs that have made the checkpoint from which a lesson continues.
+    pub earlier_inputs: Vec<InputRecord>,
     /// The settings of `wavetank.toml`, once the script is prepared.
     pub project: Option<ProjectFile>,
     /// The paths that exist on disk but that the simulated terminal does not get, with the reasons.
@@ -90,7 +94,8 @@ pub(super) struct Host {
     pub evidence: RecentEvidence,
     /// The paths that `render` has been given, with their latest options.
     pub rendered_without_tests: BTreeMap<String, inputs::render::Options>,
-    pub secrets: KnownSecrets,
+    /// Whether the script may have started a renderer, such as helm.
+    pub has_rendered: bool,
     /// The stack of conditions that are being evaluated, one nested in the other.
     attempts: Vec<Attempt>,
     /// Whether the running code is a condition that waits to become true.
@@ -289,6 +294,7 @@ fn hide_controls(text: &str) -> String {
 
 impl Host {
     pub fn new(files: UserFiles, options: Options, watcher: Box<dyn Watcher>) -> Self {
+        let (files, inputs) = files.with_own_record();
         Host {
             session: None,
             made_at: None,
@@ -299,13 +305,15 @@ impl Host {
             watcher,
             options,
             files,
+            inputs,
+            earlier_inputs: Vec::new(),
             project: None,
             refused: Default::default(),
             checks: Checks::default(),
             standing: Expectations::default(),
             evidence: RecentEvidence::default(),
             rendered_without_tests: BTreeMap::new(),
-            secrets: KnownSecrets::default(),
+            has_rendered: false,
             attempts: Vec::new(),
             is_waiting: false,
             has_error_elsewhere: false,
@@ -423,7 +431,6 @@ impl Host {
         self.record_generated();
         self.add_to_outline(Item::Command(index));
         self.add_to_attempt(index);
-        self.remember_secrets();
     }
 
     /// Adds text to the transcript, at the current virtual time.

@@ -36,6 +36,12 @@ impl Host {
 
     /// `rule` is the beginning of a course's rule for the section.
     pub fn offer_pictures(&mut self, heading: &str, rule: Option<String>) {
+        if self.offering.is_some() {
+            self.draw_masked(|host, mask| host.draw_offers(&mask.hide(heading), rule));
+        }
+    }
+
+    fn draw_offers(&mut self, heading: &str, rule: Option<String>) {
         let theme = self.theme();
         let (Some(offering), Some(session), Ok(theme)) = (&mut self.offering, &self.session, theme) else { return };
         let session = session.clusters().and_then(|clusters| clusters.deleted()).unwrap_or(session);

@@ -9,7 +9,13 @@ use super::PageRun;
 impl PageRun {
     /// The result for each command below which the page shows an output that the run has too, by the command's number.
     pub fn comparisons(&self) -> BTreeMap<usize, Comparison> {
-        self.compare_outputs(&self.list_generated())
+        let mut comparisons = self.compare_outputs(&self.list_generated());
+        for comparison in comparisons.values_mut() {
+            if let Comparison::Differs { first: (_, printed), .. } = comparison {
+                *printed = self.mask.hide(printed);
+            }
+        }
+        comparisons
     }
 
     /// The commands whose shown outputs pass only if they come from another cluster with the same names of nodes.
@@ -31,7 +37,7 @@ impl PageRun {
             let outcome = self.outcomes.get(&number)?;
             let with = |printed: &str| compare(&shown.text, printed, &command.text, generated);
             let is_right = |result: &Comparison| !matches!(result, Comparison::Differs { .. });
-            let own = with(&outcome.output);
+            let own = with(outcome.as_printed());
             if is_right(&own) {
                 return Some((number, own));
             }
@@ -42,7 +48,9 @@ impl PageRun {
             let updated = outputs.map(|outputs| page::as_one_block(&outputs));
             let as_updated = updated.as_deref().map(with);
             let raw = outcome.stdout.contains('\0').then(|| with(&outcome.stdout));
-            let right = of_block.iter().chain(&as_updated).cloned().chain(raw).find(is_right);
+            // `(hidden)` shifts the cells behind it, and a row with an empty cell is read by their places.
+            let masked = outcome.unmasked.is_some().then(|| with(&outcome.output));
+            let right = of_block.iter().chain(&as_updated).cloned().chain(raw).chain(masked).find(is_right);
 
             // The form that the page has agrees with it for longer.
             let agreement = |result: &Comparison| match result {
@@ -61,6 +69,6 @@ impl PageRun {
     /// What a command and those before it have printed, so many in all.
     fn outputs_of_block(&self, number: usize, commands: usize) -> Vec<&str> {
         let first = (number + 1).saturating_sub(commands);
-        self.outcomes.range(first..=number).map(|(_, outcome)| outcome.output.as_str()).collect()
+        self.outcomes.range(first..=number).map(|(_, outcome)| outcome.as_printed()).collect()
     }
 }

@@ -46,7 +46,7 @@ impl PageRun {
             }
         }
         for outcome in self.outcomes.values() {
-            record_facts(&mut generated, &outcome.facts, &outcome.output);
+            record_facts(&mut generated, &outcome.facts, outcome.as_printed());
         }
         generated
     }

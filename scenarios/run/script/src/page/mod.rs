@@ -81,6 +81,7 @@ use std::sync::Arc;
 
 use container_data::NoticeKind;
 use page::{Generated, Page};
+use private_text::Mask;
 use serde::Serialize;
 use simulation::assumptions::LessonAssumption;
 use simulation::project::ProjectFile;
@@ -109,7 +110,7 @@ pub use crate::forms::{Form, is_scenario};
 use crate::script::Script;
 pub use crate::script::is_page;
 
-/// The result of one command of a lesson.
+/// The result of one command of a lesson. Once the run has ended, its outputs have no private text.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Outcome {
     /// The line of the lesson on which the command begins.
@@ -123,6 +124,9 @@ pub struct Outcome {
     /// Standard output and standard error, in the order in which they were printed, as text that a lesson can show.
     #[serde(skip)]
     pub output: String,
+    /// `output` with its private text, if the run has some. Only comparisons read it.
+    #[serde(skip)]
+    pub(crate) unmasked: Option<String>,
     /// The generated names that were replaced in the command, as pairs of the lesson's name and this run's name.
     #[serde(skip)]
     pub names: Vec<(String, String)>,
@@ -206,6 +210,11 @@ impl Outcome {
         self.facts.notices.iter().any(|notice| notice.kind != NoticeKind::Remark)
     }
 
+    /// The output as the command has printed it.
+    fn as_printed(&self) -> &str {
+        self.unmasked.as_ref().unwrap_or(&self.output)
+    }
+
     pub(crate) fn leave_out(&mut self, reason: Option<LeftOut>) {
         self.skipped = reason.as_ref().map(ToString::to_string);
         self.left_out = reason;
@@ -223,6 +232,7 @@ pub struct PageRun {
     pub follows_gaps: bool,
     /// The values that the cluster has generated.
     pub generated: Generated,
+    mask: Mask,
 }
 
 /// The state of a lesson while it runs.
@@ -397,7 +407,7 @@ impl Following {
             versions_ahead: BTreeMap::new(),
             applied: BTreeSet::new(),
             recorded_revision: 0,
-            run: PageRun { page, outcomes: BTreeMap::new(), follows_gaps: false, generated },
+            run: PageRun { page, outcomes: BTreeMap::new(), follows_gaps: false, generated, mask: Mask::NONE },
             terminal: TerminalId(0),
             named: BTreeMap::new(),
             left_node: None,
@@ -451,6 +461,21 @@ impl Following {
 }
 
 impl PageRun {
+    /// Hides the private text in the outputs, from which `--update`, reports and sites take theirs.
+    pub(crate) fn with_mask(mut self, mask: &Mask) -> PageRun {
+        if mask.is_empty() {
+            return self;
+        }
+        for outcome in self.outcomes.values_mut() {
+            outcome.unmasked = Some(outcome.output.clone());
+            let streams = [&mut outcome.output, &mut outcome.stdout, &mut outcome.stderr];
+            for text in streams.into_iter().chain(&mut outcome.screens).chain(&mut outcome.skipped) {
+                *text = mask.hide_lines(text);
+            }
+        }
+        PageRun { mask: mask.clone(), ..self }
+    }
+
     /// The commands that did not run, with the reasons.
     pub fn skipped(&self) -> impl Iterator<Item = (&Outcome, &str)> {
         self.outcomes.values().filter_map(|outcome| Some((outcome, outcome.skipped.as_deref()?)))

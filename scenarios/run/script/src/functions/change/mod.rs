@@ -54,6 +54,7 @@ fn apply_change(call: &Call<'_>) -> Fallible<Dynamic> {
     let (change, action) = {
         let host = &mut *borrow(call.host);
         host.session()?;
+        host.has_rendered = true;
         let change = arguments::read_change(host, &keys)?;
         host.add_to_outline(Item::change("apply a change".to_owned()));
         (change, host.outline.parts.len() - 1)

@@ -36,6 +36,7 @@ pub(super) fn run_chain(call: &Call<'_>, chain: &[Earlier]) -> Fallible<()> {
         session.title.clone_from(&host.title);
         session.has_own_title = host.has_own_title;
         host.session = Some(session);
+        host.earlier_inputs.extend(passed.iter().map(|lesson| lesson.inputs.clone()));
         lessons = passed;
     }
 
@@ -123,6 +124,7 @@ fn run_earlier(
         left_out: following.run.skipped().count(),
         has_gaps: following.run.has_gaps(),
         assumptions: unseen.assumptions,
+        inputs: borrow(call.host).inputs.clone(),
     })
 }
 

@@ -149,7 +149,11 @@ impl Cause {
 impl PageRun {
     /// The cause for each command that was left out or has an exit code, by the command's number.
     pub fn causes(&self) -> BTreeMap<usize, Cause> {
-        History::causes(self)
+        let mut causes = History::causes(self);
+        for cause in causes.values_mut() {
+            cause.text = self.mask.hide(&cause.text);
+        }
+        causes
     }
 
     /// The commands in sentences that may create something, in the order of the page.

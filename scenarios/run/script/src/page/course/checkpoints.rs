@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
+use inputs::files::InputRecord;
 use simulation::assumptions::Assumption;
 use simulation::session::Session;
 
@@ -43,6 +44,8 @@ pub(crate) struct Passed {
     pub has_gaps: bool,
     /// Those about the cluster.
     pub assumptions: Vec<Assumption>,
+    /// That of the run in which it has passed. Its terminal's files report to it also when a later lesson reads them.
+    pub inputs: InputRecord,
 }
 
 struct Checkpoint {
