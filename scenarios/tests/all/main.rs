@@ -125,6 +125,7 @@ mod snapshot_values;
 mod snapshots;
 mod spellings;
 mod stored_account;
+mod stored_private_text;
 mod streams;
 mod student_edits;
 mod students;

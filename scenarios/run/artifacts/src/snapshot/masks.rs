@@ -7,9 +7,10 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use page::{Form, Generated};
+use private_text::Mask;
 use regex::Regex;
 use script::Run;
-use script::outline::{PrivateValues, ScriptTimes};
+use script::outline::ScriptTimes;
 use simulation::duration;
 use wavetank_reports::account::Nanos;
 
@@ -55,7 +56,7 @@ static NUMBER: LazyLock<Regex> = LazyLock::new(|| compile(r#"(?:^|[\s(\[=,])([0-
 pub(super) struct Masks<'a> {
     generated: Generated,
     times: &'a ScriptTimes,
-    secrets: &'a PrivateValues,
+    private: &'a Mask,
 }
 
 impl<'a> Masks<'a> {
@@ -70,7 +71,7 @@ impl<'a> Masks<'a> {
         for typed in &run.commands {
             record_printed(&mut generated, &typed.line, &typed.output);
         }
-        Masks { generated, times: &run.outline.times, secrets: &run.outline.secrets }
+        Masks { generated, times: &run.outline.times, private: run.mask() }
     }
 
     pub fn mark(&self, text: &str) -> String {
@@ -88,15 +89,13 @@ impl<'a> Masks<'a> {
         insert_marks(text, self.find_values(text).into_iter().chain(times.iter().cloned()).collect(), &times)
     }
 
-    /// Hides the values of Secrets in a marked text. A generated value, such as a token, keeps its mark.
-    pub fn hide_secrets(&self, marked: &str) -> String {
-        let mut text = String::new();
-        for piece in marked.split_inclusive(END) {
-            let (plain, generated) = piece.split_at(piece.find([VALUE, TIME]).unwrap_or(piece.len()));
-            text += &self.secrets.hide(plain);
-            text += generated;
-        }
-        text
+    /// A marked text as the file has it. Comparisons use the marked text, because another run may hide more or less.
+    pub fn store(&self, marked: &str) -> String {
+        self.private.hide_lines(&hide(marked))
+    }
+
+    pub fn store_lines(&self, marked: &[String]) -> Vec<String> {
+        marked.iter().map(|line| self.store(line)).collect()
     }
 
     fn find_values(&self, text: &str) -> Vec<Range<usize>> {
@@ -150,7 +149,7 @@ fn record_printed(generated: &mut Generated, command: &str, output: &str) {
     }
 }
 
-/// The text as a snapshot stores it.
+/// The text without its generated values.
 pub(super) fn hide(marked: &str) -> String {
     let mut text = String::new();
     for piece in marked.split(END) {

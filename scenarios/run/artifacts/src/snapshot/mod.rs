@@ -83,7 +83,7 @@ impl Made {
         let mut settings: Vec<String> = Vec::new();
         for (name, value) in &options.settings {
             settings.retain(|setting| setting.split('=').next() != Some(name.as_str()));
-            settings.push(format!("{name}={value}").replace(['\n', '\r'], " "));
+            settings.push(format!("{name}={}", run.mask().hide(value)).replace(['\n', '\r'], " "));
         }
         settings.sort();
 

@@ -10,7 +10,7 @@ use simulation::session::Session;
 use wavetank_reports::account::Nanos;
 
 use super::command_line::{self, Effect, Meaning};
-use super::masks::{self, Masks, hide};
+use super::masks::{self, Masks};
 use super::outcome::{Filing, Outcome};
 use super::output;
 use super::step::{Command, Entry, Exit, Original, Step};
@@ -64,7 +64,10 @@ pub(super) fn steps(
 
     let world = run.session.as_ref().map(Session::world);
     let outcome = Outcome::with_filing(&account, &division.starts, account.end, world, filing);
-    let facts = outcome.facts(&|text| origins.masks.mark(text));
+    let mut facts = outcome.facts(&|text| origins.masks.mark(text));
+    for fact in facts.iter_mut().flatten() {
+        fact.text = origins.masks.store(&fact.marked_text);
+    }
     let steps = division.steps.into_iter().zip(facts).map(|(step, facts)| Step { facts, ..step });
     let mut steps = Vec::from_iter(steps.filter(|step| *step != Step::default()));
     if let Some(last) = steps.last_mut() {
@@ -176,16 +179,20 @@ impl<'a> Origins<'a> {
 
     fn entry(&self, run: &Run, item: &Item) -> (Entry, Original) {
         let one_line = |text: &str| output::plain(&script::words::one_line(text));
-        let action = |title: String| (Entry::Action(hide(&title)), Original { title, ..Original::default() });
+        let action =
+            |title: String| (Entry::Action(self.masks.store(&title)), Original { title, ..Original::default() });
         let value = |name: &str, text: &str| {
             let lines = text.lines().map(|line| self.masks.mark_with_times(&output::plain(line))).collect();
             let title = self.masks.mark(&one_line(name));
             let original = Original { title, lines, ..Original::default() };
-            (Entry::Value { name: hide(&original.title), lines: output::limited(original.hide_lines()) }, original)
+            let lines = output::limited(self.masks.store_lines(&original.lines));
+            (Entry::Value { name: self.masks.store(&original.title), lines }, original)
         };
 
         match item {
-            Item::Mark(text) => (Entry::Mark(hide(&self.masks.mark_with_times(&one_line(text)))), Original::default()),
+            Item::Mark(text) => {
+                (Entry::Mark(self.masks.store(&self.masks.mark_with_times(&one_line(text)))), Original::default())
+            }
             Item::Action { text, .. } => {
                 let text = one_line(text.trim_start_matches(['↯', '⇉', ' ']));
                 action(self.masks.mark(&self.without_nodes(&text, &text)))
@@ -220,10 +227,10 @@ impl<'a> Origins<'a> {
         let original = Original { title, lines, command: Some(index), meaning };
 
         let command = Command {
-            line: hide(&original.title),
+            line: self.masks.store(&original.title),
             exit: typed.code.map_or(Exit::Running, Exit::Code),
             output: if is_output_stored {
-                output::reduce(&original.meaning, original.hide_lines())
+                output::reduce(&original.meaning, self.masks.store_lines(&original.lines))
             } else {
                 Vec::new()
             },

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use private_text::HIDDEN;
 use regex::Regex;
 use sha2::{Digest, Sha256};
 
@@ -39,15 +40,8 @@ static LOG_HEADER: LazyLock<Regex> =
 
 /// The lines to keep of the output of `command`, with marks around their generated values.
 pub(super) fn mark(command: &str, meaning: &Meaning, output: &str, masks: &Masks<'_>) -> Vec<String> {
-    let is_table = meaning.prints_table() && !script::words::has_shell_syntax(command);
-    let mut lines = Vec::new();
-    for line in mark_recorded(command, meaning, output, masks) {
-        let line = mark_groups(&LOG_HEADER, &line, &|_| false);
-        // These have only names, and a Secret's user name is often that of a workload too.
-        let has_only_names = is_table || meaning.confirms && confirmed(&line).is_some();
-        lines.push(if has_only_names { line } else { masks.hide_secrets(&line) });
-    }
-    lines
+    let lines = mark_recorded(command, meaning, output, masks);
+    lines.iter().map(|line| mark_groups(&LOG_HEADER, line, &|_| false)).collect()
 }
 
 /// The lines to keep, with marks around the values that `masks` knows.
@@ -118,7 +112,10 @@ pub(super) fn limited(mut lines: Vec<String>) -> Vec<String> {
         let rest = lines.split_off(MAX_LINES);
         let digest = Sha256::digest(rest.join("\n"));
         let digest = u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]]);
-        lines.push(format!("… {} more lines, digest {digest:08x}", rest.len()));
+        // No run with another private value, or without one, would have this digest.
+        let is_private = rest.iter().any(|line| line.contains(HIDDEN));
+        let digest = if is_private { HIDDEN.to_owned() } else { format!("{digest:08x}") };
+        lines.push(format!("… {} more lines, digest {digest}", rest.len()));
     }
     lines
 }

@@ -1,16 +1,19 @@
-//! Reads stored lines as patterns: `…` matches any one value, and `≈25s` a time within the tolerance.
+//! Reads stored lines as patterns: `…` matches any one value, `≈25s` a time within the tolerance, and `(hidden)` any
+//! text within a line. The run may have another value there, or one that is no longer private.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::LazyLock;
 
+use private_text::HIDDEN;
 use regex::Regex;
 
 use super::masks::{compile, hide, read_time, unmark};
 use super::times::{ABOUT, compare_times};
 
-static WILDCARD: LazyLock<Regex> = LazyLock::new(|| compile(&format!("…|{ABOUT}((?:[0-9]+[hms])+)")));
+static WILDCARD: LazyLock<Regex> =
+    LazyLock::new(|| compile(&format!("…|{}|{ABOUT}((?:[0-9]+[hms])+)", regex::escape(HIDDEN))));
 
 /// A date with its time, a number with a unit behind a blank, or a word. `<none>` is no value.
 static VALUE: LazyLock<Regex> = LazyLock::new(|| {
@@ -60,7 +63,7 @@ impl<'a> Patterns<'a> {
     }
 }
 
-/// Follows all ways to match at once. They are few, because a wildcard ends within one value.
+/// Follows all ways to match at once.
 fn matches(pattern: &str, text: &str, places: &[Range<usize>], reach: Reach) -> bool {
     let mut ends = BTreeSet::from([0]);
     let mut done = 0;
@@ -72,7 +75,12 @@ fn matches(pattern: &str, text: &str, places: &[Range<usize>], reach: Reach) -> 
         let stored_time = wildcard.get(1).and_then(|time| read_time(time.as_str()));
         let mut next = BTreeSet::new();
         for start in ends.iter().filter(|end| text[**end..].starts_with(literal)).map(|end| end + literal.len()) {
-            let value = &text[start..find_end(text, places, start, reach)];
+            let value = match whole.as_str() {
+                // An earlier start in this line has reached all ends already.
+                HIDDEN if next.last() > Some(&start) => continue,
+                HIDDEN => text[start..].lines().next().unwrap_or_default(),
+                _ => &text[start..find_end(text, places, start, reach)],
+            };
             match stored_time {
                 Some(stored) => {
                     let word = value.trim_end_matches(['.', ':']);
@@ -119,6 +127,10 @@ mod tests {
             ("since … +0000", "since Thu, 01 Jan 2026 00:00:53 +0000", true),
             (r#"{"a":"…","c":1}"#, r#"{"a":"x","b":"y","c":1}"#, false),
             ("…:80/…", "10.0.0.1:80/a-b", true),
+            ("a: (hidden), b: …", "a: x y, z, b: 5", true),
+            ("a: (hidden), b: 1", "a: x, b: 2", false),
+            ("a=(hidden)", "a=", false),
+            ("(hidden)\nb", "a\nc\nb", false),
             ("after ≈25s.", "after 31.5.", true),
             ("after ≈25s.", "after 1m2.5s.", false),
         ] {

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::compare::{paired, title};
+use super::masks::hide;
 use super::patterns::Patterns;
 use super::step::{Command, Entry, Original, Step};
 use super::{braces, columns, output};
@@ -113,13 +114,13 @@ fn reword_lines(
     matching: &dyn Matching,
     reduce: &dyn Fn(Vec<String>) -> Vec<String>,
 ) -> Vec<String> {
-    let hidden = original.hide_lines();
+    let hidden = Vec::from_iter(original.lines.iter().map(|line| hide(line)));
     let own = reduce(hidden.clone());
     if own == stored {
         return own;
     }
 
-    // A digest cannot be matched as a pattern, so it is computed without the stored lines.
+    // The lines of a digest cannot be matched as patterns, so it is computed without the stored lines.
     let digest = matching.find_digest(original, &own);
     let reword_with = |patterns: &[String]| {
         let patterns = Patterns::new(patterns.iter().map(String::as_str));
@@ -127,7 +128,7 @@ fn reword_lines(
         if let Some((last, digest)) = lines.last_mut().zip(digest.as_ref())
             && output::is_digest(last)
         {
-            last.clone_from(digest);
+            *last = patterns.reword(digest);
         }
         lines
     };

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::command_line::Meaning;
-use super::masks::hide;
 use super::times::Times;
 
 /// Actions without a pause between them, and all that follows until the next action.
@@ -127,12 +126,6 @@ impl Step {
 impl Entry {
     pub fn is_compared(&self) -> bool {
         matches!(self, Entry::Command(_) | Entry::Value { .. })
-    }
-}
-
-impl Original {
-    pub fn hide_lines(&self) -> Vec<String> {
-        self.lines.iter().map(|line| hide(line)).collect()
     }
 }
 

@@ -10,6 +10,7 @@ use super::rewording::{self, ByValue};
 use super::text::{self, HEAD, ReadError, VERSION};
 use super::{Difference, Snapshot, added, compare, report};
 use crate::files;
+use crate::writer::{self, Audience};
 
 #[derive(Clone, Debug)]
 pub struct Stored(Content);
@@ -82,7 +83,8 @@ impl Snapshot {
         let old = files::bytes(&path, u64::from(u32::MAX)).unwrap_or_default();
         let is_windows = old.split(|byte| *byte == b'\n').next().is_some_and(|line| line.ends_with(b"\r"));
         let text = if is_windows { self.text().replace('\n', "\r\n") } else { self.text() };
-        crate::writer::update(&path, text).map_err(|error| error.to_string())?;
+        // Each text was masked before the lines were sorted and counted.
+        writer::update(&path, text, &Audience::PUBLIC).map_err(|error| error.to_string())?;
 
         if before.is_none() { older::remove_files_without_header(script) } else { Ok(()) }
     }

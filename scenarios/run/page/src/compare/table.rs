@@ -1,6 +1,9 @@
 //! An output as lines whose spacing doesn't matter: kubectl aligns columns to values that are generated.
 
+use private_text::HIDDEN;
+
 use super::generated::Generated;
+use super::matching::ANY;
 use super::outline::outline;
 use crate::back_off::find_back_off;
 use crate::typography::remove_colours;
@@ -60,9 +63,10 @@ impl Text {
         Text { parts }
     }
 
-    /// Each line with one space between words, and one tab between cells.
+    /// Each line with one space between words, and one tab between cells. `(hidden)` stands for any text, because the
+    /// next run may have another value there, or one that is not private.
     pub fn lines(&self) -> Vec<String> {
-        self.parts.iter().flat_map(Part::lines).collect()
+        self.parts.iter().flat_map(Part::lines).map(|line| line.replace(HIDDEN, ANY)).collect()
     }
 
     /// The line with a number among [`Text::lines`] as it was printed.

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use private_text::Mask;
 use script::Run;
 use script::outline::Attempted;
 
@@ -14,6 +15,8 @@ use crate::snapshot::older::version_2::mask;
 pub(super) struct Printed {
     known: BTreeMap<(String, usize), Known>,
     typed: BTreeMap<String, usize>,
+    /// The new transcript has no private text, and the old one has.
+    private: Mask,
 }
 
 /// A command of the new run.
@@ -36,7 +39,8 @@ impl Printed {
                 continue;
             }
             let command = &run.commands[index];
-            let mut lines = command.output.lines().map(str::trim_end).peekable();
+            let output = run.mask().hide_lines(&command.output);
+            let mut lines = output.lines().map(str::trim_end).peekable();
             let own = all.output.iter().map(|line| lines.next_if_eq(&line.trim_end()).is_some()).collect();
             let mut shapes = BTreeMap::new();
             command.output.lines().for_each(|line| *shapes.entry(shape(line)).or_default() += 1);
@@ -45,12 +49,12 @@ impl Printed {
             known.insert((line, *times), Known { own, shapes });
             *times += 1;
         }
-        Printed { known, typed: BTreeMap::new() }
+        Printed { known, typed: BTreeMap::new(), private: run.mask().clone() }
     }
 
     /// The lines that a command of an old transcript has printed itself.
     pub fn own<'a>(&mut self, typed: &'a Typed) -> Vec<&'a str> {
-        let line = key(&typed.line);
+        let line = key(&self.private.hide_lines(&typed.line));
         let times = self.typed.entry(line.clone()).or_default();
         let known = self.known.get(&(line, *times));
         *times += 1;

@@ -1,0 +1,110 @@
+//! Snapshots, lessons and run folders leave private text out, and still work when it changes or gets published.
+
+use std::process::Command;
+
+use crate::folder::Folder;
+
+const PASSWORD: &str = "Tulip7Harbour9x";
+const OTHER: &str = "Birch3Meadow5q";
+
+const SCRIPT: &str = r#"cluster(#{ nodes: 1 });
+    let password = setting("password", "");
+    mark(`log in with ${password}`);
+    kubectl(`create configmap login --from-literal=word=${password} --from-literal=size=${setting("size", 1)}`);
+    snapshot("login", get("configmap/login").data);
+    kubectl("get configmap login -o jsonpath={.data}");
+    shell(`seq 300; echo ${password}`, #{ store_output: setting("long", false) });
+    run_for("1s");
+    chart(#{ title: `title ${password}`, from: `log in with ${password}` });"#;
+
+const LESSON: &str = "# A database\n\n```sh\nkubectl create secret generic db --from-env-file=db.env\n```\n\n\
+    ```sh\necho user: $(kubectl get secret db -o jsonpath='{.data.PASSWORD}' | base64 -d), port: 1\n```\n";
+
+fn git(folder: &Folder, line: &str) {
+    assert!(Command::new("git").args(line.split(' ')).current_dir(&folder.0).status().unwrap().success());
+}
+
+#[test]
+fn a_snapshot_hides_a_setting_and_passes_with_another() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", SCRIPT);
+    folder.run(&format!("test t.rhai --update --set password={PASSWORD} --set size=5")).ends(0);
+
+    insta::assert_snapshot!(folder.read("t.snapshot"), @"");
+    folder.run(&format!("test t.rhai --set password={OTHER} --set size=5")).ends(0);
+    folder.run(&format!("test t.rhai --set password={PASSWORD} --set size=6")).ends(1);
+}
+
+#[test]
+fn a_long_output_with_private_text_has_no_digest() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", SCRIPT);
+    folder.run(&format!("test t.rhai --update --set password={PASSWORD} --set long=true")).ends(0);
+
+    assert!(folder.read("t.snapshot").contains("… 1 more lines, digest (hidden)"));
+    folder.run(&format!("test t.rhai --set password={OTHER} --set long=true")).ends(0);
+}
+
+#[test]
+fn only_the_terminal_and_the_recipe_of_a_run_have_a_setting() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", SCRIPT);
+    folder.run(&format!("run t.rhai --set password={PASSWORD}")).ends(0).says(PASSWORD);
+
+    let mut files = folder.files();
+    files.retain(|name| String::from_utf8_lossy(&folder.bytes(name)).contains(PASSWORD));
+    assert!(files.len() == 1 && files[0].ends_with("wavetank-run.json"), "{files:?}");
+}
+
+#[test]
+fn a_lesson_passes_after_its_private_file_is_changed_or_committed() {
+    let folder = Folder::outside_of_repositories();
+    git(&folder, "init -q");
+    folder.write("db.env", &format!("PASSWORD={PASSWORD}\n"));
+    folder.write("lab.md", LESSON);
+    folder.run("test lab.md --update").ends(0);
+    let updated = folder.read("lab.md");
+    assert!(updated.contains("user: (hidden), port: 1"), "{updated}");
+
+    folder.write("db.env", &format!("PASSWORD={OTHER}\n"));
+    folder.run("test lab.md").ends(0);
+    git(&folder, "add db.env");
+    folder.run("test lab.md").ends(0);
+
+    folder.write("lab.md", &updated.replace("(hidden), port: 1", "(hidden), port: 2"));
+    folder.run("test lab.md").ends(1);
+}
+
+#[test]
+fn a_lesson_hides_what_an_earlier_one_has_read() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("db.env", &format!("PASSWORD={PASSWORD}\n"));
+    folder.write("wavetank.toml", "[[course.rules]]\npages = \"later-*.md\"\ncontinues = \"1.md\"\n");
+    let (first, second) = LESSON.split_once("```\n\n").unwrap();
+    folder.write("1.md", &format!("{first}```\n"));
+    for name in ["later-a.md", "later-b.md"] {
+        folder.write(name, &format!("# Later\n\n{second}"));
+    }
+    folder.run("test 1.md later-a.md later-b.md --update").ends(0);
+
+    for name in ["later-a.md", "later-b.md"] {
+        assert!(folder.read(name).contains("user: (hidden), port: 1"), "{name}");
+    }
+}
+
+#[test]
+fn why_proves_a_cause_without_naming_a_setting() {
+    let script = r#"cluster(#{ nodes: 1 });
+        kubectl("create deployment web --image=nginx:1.27 --replicas=2");
+        kubectl("expose deployment web --port=80");
+        wait("deployment/web", "rolled out");
+        traffic("service/web", #{ rps: 20 });
+        kubectl(`create configmap copy --from-literal=a=${setting("password", "")}`);
+        during("5s", || hang("1 of deployment/web")); run_for("10s");"#;
+    let folder = Folder::outside_of_repositories();
+    folder.write("x.rhai", script);
+    folder.run(&format!("run -q x.rhai --format trace --set password={PASSWORD}")).ends(0);
+
+    let answer = folder.run("why traffic/web --run x").ends(0).says("Cause: hang(").says("--from-literal=a=(hidden)");
+    assert!(!answer.stdout.contains(PASSWORD));
+}
