@@ -12,8 +12,9 @@ use super::error::CommandError;
 /// The folders that a script may read besides its own, and the programs that may start.
 #[derive(Debug, Args)]
 pub(super) struct AllowRead {
-    /// Allow reading the files in this folder through symlinks, and from any lesson inside the folder; may be repeated
-    #[arg(long, value_name = "DIR")]
+    /// Allow reading the files in this folder through symlinks, and from any lesson inside the folder. If you name a
+    /// file, it counts as published even if git ignores it; may be repeated
+    #[arg(long, value_name = "DIR|FILE")]
     allow_read: Vec<PathBuf>,
     /// Allow wavetank to run these programs from your PATH to render manifests: helm, kustomize
     #[arg(long, value_name = "A,B,…", value_delimiter = ',', value_parser = program)]

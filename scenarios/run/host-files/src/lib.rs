@@ -10,6 +10,7 @@ pub mod program;
 mod real;
 pub mod revision;
 pub mod signals;
+mod tracking;
 
 use std::ffi::OsString;
 use std::io::{self, Read, Seek, Write};
@@ -17,6 +18,7 @@ use std::path::{Path, PathBuf};
 
 pub use memory::MemoryDisk;
 pub use real::RealDisk;
+pub use tracking::GitStatus;
 
 /// Files to read, and room for a trace that is too long for memory.
 pub trait Disk: Send + Sync {
@@ -64,6 +66,11 @@ pub trait Disk: Send + Sync {
     /// Folders and files that the user has opened to all scripts, without links.
     fn allowed(&self) -> Vec<PathBuf> {
         Vec::new()
+    }
+
+    /// What git says about each of these files or folders, whose paths are absolute and have no symlinks.
+    fn classify(&self, paths: &[PathBuf]) -> Vec<GitStatus> {
+        vec![GitStatus::Tracked; paths.len()]
     }
 
     /// What a real program prints, if the user has allowed it.

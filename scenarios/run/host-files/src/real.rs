@@ -9,7 +9,7 @@ use std::sync::{PoisonError, RwLock};
 
 use crate::accesses::{self, Access};
 use crate::program::{self, Call, Program, ProgramError};
-use crate::{Disk, Entry, Links, TemporaryFile};
+use crate::{Disk, Entry, GitStatus, Links, TemporaryFile, tracking};
 
 /// The file system of the machine.
 #[derive(Clone, Copy, Debug, Default)]
@@ -123,6 +123,10 @@ impl Disk for RealDisk {
 
     fn allowed(&self) -> Vec<PathBuf> {
         ALLOWED.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn classify(&self, paths: &[PathBuf]) -> Vec<GitStatus> {
+        tracking::classify(paths)
     }
 
     fn run(&self, call: &Call<'_>) -> Result<Vec<u8>, ProgramError> {

@@ -453,7 +453,7 @@ fn line(folder: &Path, arguments: &[&str]) -> Result<String, ProgramError> {
 }
 
 /// The output of a command with `-z`.
-fn list(folder: &Path, arguments: &[&str]) -> Result<Vec<String>, ProgramError> {
+pub(crate) fn list(folder: &Path, arguments: &[&str]) -> Result<Vec<String>, ProgramError> {
     Ok(line(folder, arguments)?.split_terminator('\0').map(str::to_owned).collect())
 }
 

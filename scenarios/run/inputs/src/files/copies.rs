@@ -1,11 +1,12 @@
 //! Recorded inputs as they may be passed on: to the ConfigMap of a sweep, the folder of `explore`, a live site.
 //!
-//! Symlinks are replaced by their targets, and saved clusters lose the values of their Secrets.
+//! Symlinks are replaced by their targets, saved clusters lose the values of their Secrets, and private files are
+//! refused.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use host_files::{Entry, Links};
+use host_files::{Entry, GitStatus, Links};
 use import::{Dump, SecretValues};
 
 use super::secrets::objects_with_secrets;
@@ -25,12 +26,27 @@ pub enum Secrets {
     None,
     /// It is a saved cluster.
     Removed,
-    /// It is a manifest, which the script applies with its values.
-    Kept,
 }
 
-/// The copies of inputs, by the paths of the record.
-pub fn copies(files: &UserFiles, inputs: &Inputs) -> BTreeMap<PathBuf, Result<Copied, Refusal>> {
+/// The copies of a script's inputs that others may get, by the paths of the record.
+pub fn copies(files: &UserFiles, inputs: &Inputs, script_folder: &Path) -> BTreeMap<PathBuf, Result<Copied, Refusal>> {
+    let mut copies = copies_for_digests(files, inputs);
+    for (path, status) in files.classify_inputs(inputs, script_folder) {
+        let Some(copy) = copies.get_mut(path) else { continue };
+        match status {
+            GitStatus::Ignored => *copy = Err(Refusal::Ignored),
+            GitStatus::Untracked if copy.as_ref().is_ok_and(|copy| copy.has_values_of_secrets(path)) => {
+                *copy = Err(Refusal::Ignored);
+            }
+            GitStatus::Unknown(why) => *copy = Err(Refusal::NoAnswerOfGit(why)),
+            GitStatus::Tracked | GitStatus::Untracked | GitStatus::NoRepository => {}
+        }
+    }
+    copies
+}
+
+/// The same with the private files, which must not leave this process.
+pub fn copies_for_digests(files: &UserFiles, inputs: &Inputs) -> BTreeMap<PathBuf, Result<Copied, Refusal>> {
     let wanted = inputs.iter().filter(|(_, input)| input.roles.iter().any(|role| *role != Role::Argument));
     let originals: Vec<_> = wanted
         .filter_map(|(path, input)| Some((path.clone(), Original::read(files, path, input).transpose()?)))
@@ -49,6 +65,17 @@ pub fn copies(files: &UserFiles, inputs: &Inputs) -> BTreeMap<PathBuf, Result<Co
 pub fn common_folder<'a, 'p>(start: &'a Path, paths: impl IntoIterator<Item = &'p PathBuf>) -> &'a Path {
     let widen = |top: &'a Path, path| top.ancestors().find(|above| start.join(path).starts_with(above)).unwrap_or(top);
     paths.into_iter().fold(start, widen)
+}
+
+impl Copied {
+    fn has_values_of_secrets(&self, path: &Path) -> bool {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if kubectl::KUSTOMIZATIONS.contains(&&*name) {
+            return super::decode_lossy(&self.content).contains("secretGenerator");
+        }
+        let dump = objects_with_secrets(&name, &self.content).ok().flatten();
+        self.secrets == Secrets::None && dump.is_some_and(|dump| dump.has_secrets())
+    }
 }
 
 struct Original {
@@ -75,20 +102,18 @@ impl Original {
 
         let entry = files.disk().entry(&input.real, Links::Follow);
         let executable = matches!(entry, Some(Entry::File { executable: true, .. }));
-        let generates =
-            kubectl::KUSTOMIZATIONS.contains(&&*name) && super::decode_lossy(&content).contains("secretGenerator");
-        let secrets =
-            if generates || dump.as_ref().is_some_and(Dump::has_secrets) { Secrets::Kept } else { Secrets::None };
-
         let is_saved = |dump: &Dump| {
             has(Role::SavedCluster) || has(Role::Kustomization) || dump.has_stored_secrets() && !has(Role::WebPage)
         };
-        Ok(Some(Original { file: Copied { content, executable, secrets }, saved: dump.filter(is_saved) }))
+        Ok(Some(Original {
+            file: Copied { content, executable, secrets: Secrets::None },
+            saved: dump.filter(is_saved),
+        }))
     }
 
     fn without(self, values: &SecretValues) -> Result<Copied, Refusal> {
         let Some(dump) = self.saved else { return Ok(self.file) };
-        let secrets = if dump.has_secrets() { Secrets::Removed } else { self.file.secrets };
+        let secrets = if dump.has_secrets() { Secrets::Removed } else { Secrets::None };
         let content = dump.without(values).map_err(Refusal::Damaged)?.unwrap_or(self.file.content);
         Ok(Copied { content, secrets, executable: self.file.executable })
     }

@@ -8,6 +8,7 @@ mod copies;
 mod folder;
 pub mod outputs;
 mod overlay;
+mod privacy;
 mod project_root;
 mod record;
 mod refusal;
@@ -23,9 +24,10 @@ use host_files::{Disk, Entry, Links, RealDisk};
 pub use import::text::{decode, decode_lossy, decode_marked, not_text};
 pub use kubectl::MISSING;
 
-pub use self::copies::{Copied, Secrets, common_folder, copies};
+pub use self::copies::{Copied, Secrets, common_folder, copies, copies_for_digests};
 use self::folder::SavedCluster;
 pub use self::folder::{Folder, Listed};
+pub(crate) use self::privacy::add_ignored_file;
 pub use self::project_root::PROJECT_FILE;
 pub use self::record::{Input, InputRecord, Inputs, Role, without_dots};
 pub use self::refusal::Refusal;
@@ -80,6 +82,12 @@ impl UserFiles {
     pub fn recorded_in(mut self, record: &InputRecord) -> Self {
         self.records.push(record.clone());
         self
+    }
+
+    /// The same files, and a new record of what is read through them from now on.
+    pub fn with_own_record(&self) -> (UserFiles, InputRecord) {
+        let record = InputRecord::default();
+        (self.clone().recorded_in(&record), record)
     }
 
     /// The same files, for a run that may start the recorder's programs.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use host_files::program::{Call, ProgramError};
-use host_files::{Disk, Entry, Links, TemporaryFile};
+use host_files::{Disk, Entry, GitStatus, Links, TemporaryFile};
 
 use super::UserFiles;
 
@@ -76,6 +76,10 @@ impl Disk for Overlay {
 
     fn allowed(&self) -> Vec<PathBuf> {
         self.below.allowed()
+    }
+
+    fn classify(&self, paths: &[PathBuf]) -> Vec<GitStatus> {
+        self.below.classify(paths)
     }
 
     fn run(&self, call: &Call<'_>) -> Result<Vec<u8>, ProgramError> {

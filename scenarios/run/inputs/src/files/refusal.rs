@@ -1,8 +1,9 @@
-//! Why a file is not read.
+//! Why a file is not read, or not copied.
 
 use std::fmt;
 use std::io::{self, ErrorKind};
 
+use host_files::program::ProgramError;
 use import::DumpError;
 use kubectl::MISSING;
 
@@ -35,6 +36,10 @@ pub enum Refusal {
     NotText(String),
     /// A file of the saved cluster in which the values of Secrets cannot be found.
     Damaged(DumpError),
+    /// It is not copied for others: git ignores it, or it is an untracked manifest with the values of Secrets.
+    Ignored,
+    /// It is not copied for others, because git cannot say whether it ignores the file.
+    NoAnswerOfGit(ProgramError),
     /// Another error of the operating system.
     System(String),
 }
@@ -42,6 +47,7 @@ pub enum Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const ALLOW: &str = "copy the file into the folder, or allow the folder that it is in with --allow-read DIR";
+        const NAME: &str = "if others may see it, name the file with --allow-read FILE";
         match self {
             Refusal::Missing => f.write_str(MISSING),
             Refusal::Above => f.write_str(
@@ -61,6 +67,8 @@ impl fmt::Display for Refusal {
             Refusal::TooLarge(limit) => write!(f, "it has more than {limit} bytes"),
             Refusal::TooMany => f.write_str("the folder has too many files; move the script into a smaller folder"),
             Refusal::Damaged(why) => write!(f, "the values of its Secrets cannot be removed: {why}"),
+            Refusal::Ignored => write!(f, "git does not track it, and it may have private text; {NAME}"),
+            Refusal::NoAnswerOfGit(why) => write!(f, "it is not known whether git ignores it ({why}); {NAME}"),
             Refusal::NotText(why) | Refusal::System(why) => f.write_str(why),
         }
     }
