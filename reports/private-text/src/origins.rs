@@ -184,6 +184,15 @@ impl Origins {
             }
             Value::String(text) => {
                 note(&mut self.ordinary, text);
+                if field.key == "image" {
+                    // Charts take the registry, the repository, the tag and the digest as separate values.
+                    for (at, _) in text.match_indices(['/', ':', '@']) {
+                        note(&mut self.ordinary, &text[..at]);
+                        for (end, _) in text.match_indices([':', '@']).chain([(text.len(), "")]) {
+                            note(&mut self.ordinary, text.get(at + 1..end).unwrap_or_default());
+                        }
+                    }
+                }
                 // A password that a template has put there by mistake is rarely a valid name.
                 let is_valid = !text.contains(|c: char| c.is_uppercase() || c.is_whitespace());
                 if is_valid && matches!((field.parent, field.key), ("metadata", "name" | "namespace") | (_, "image")) {

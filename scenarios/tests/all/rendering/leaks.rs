@@ -22,7 +22,7 @@ fn no_report_has_a_credential() {
         (vec![("k/kustomization.yaml", &*remote)], "a.invalid/org/base.git"),
         (
             vec![("k/kustomization.yaml", "configMapGenerator: [{name: a, envs: [a.env]}]"), ("k/a.env", &*stray)],
-            "REDACTED",
+            "(hidden)",
         ),
     ] {
         let web = deployment("web", "3");
@@ -74,6 +74,19 @@ fn with_real_helm_no_error_has_a_value_of_the_chart() {
         assert!(texts.iter().any(|text| text.contains("web/templates/db.yaml")), "{line}");
         assert!(texts.iter().all(|text| !text.contains(TOKEN)), "{line}: {texts:?}");
     }
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn with_real_helm_generated_tests_have_a_stand_in_for_a_password() {
+    let folder = with_chart();
+    let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: db}\nstringData: {a: {{ .Values.password }} }";
+    folder.write("web/templates/db.yaml", secret);
+    folder.run(&format!("new --tests-for web --set replicas=2,password={TOKEN}")).ends(0);
+    assert!(folder.read("tests/lib/app.rhai").contains(r#"["replicas=2,password=placeholder0"]"#));
+
+    folder.write("web/templates/long.yaml", "{{ if lt (len .Values.password) 13 }}{{ fail `short` }}{{ end }}");
+    folder.run(&format!("new more --tests-for web --set password={TOKEN}")).ends(2).prints_error("--set password,");
 }
 
 fn read_lossy(folder: &crate::folder::Folder, name: &str) -> String {

@@ -33,6 +33,16 @@ fn a_command_renders_both_sides_in_a_copy() {
 }
 
 #[test]
+fn no_report_has_the_arguments_of_a_command() {
+    let folder = with_renderer();
+    folder.write("envs/prod", "1");
+    gate(&folder, "TOKEN=Tulip9Harbour sh render.sh Tulip9Harbour", "--base main").ends(1);
+    for name in folder.files().iter().filter(|name| name.starts_with("out/")) {
+        assert!(!String::from_utf8_lossy(&folder.bytes(name)).contains("Tulip9Harbour"), "{name}");
+    }
+}
+
+#[test]
 fn objects_may_be_within_json() {
     let pod = r#"{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"a","image":"nginx"}]}}"#;
     gate(&with_renderer(), &format!("echo '{{\"shop\": {{\"pods\": [{pod}]}}}}'"), "").says("Judged 1 of 1");

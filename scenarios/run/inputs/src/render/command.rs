@@ -20,6 +20,7 @@ use super::rendered::{Rendered, Unrendered};
 use super::tree::{Tree, digest};
 use super::withheld::withhold_message;
 use crate::files::UserFiles;
+use crate::real_programs::Command;
 
 /// The file that the objects are said to be in.
 const OUTPUT: &str = "--render";
@@ -41,7 +42,7 @@ pub struct Commands<'a> {
 enum Revision<'a> {
     /// The change may add the command's files, or fix them.
     Base,
-    /// With the lines that have printed objects for the base, if there is one.
+    /// With the names of the lines that have printed objects for the base, if there is one.
     Current(&'a [String]),
 }
 
@@ -49,7 +50,7 @@ enum Revision<'a> {
 struct Printed {
     units: Vec<Unit>,
     usage: Option<Usage>,
-    /// The lines that have printed objects.
+    /// The names of the lines that have printed objects.
     working: Vec<String>,
 }
 
@@ -104,7 +105,7 @@ impl Commands<'_> {
         let mut working = Vec::new();
         let mut candidates = Vec::new();
         let mut read = Some(BTreeSet::<PathBuf>::new());
-        for line in self.lines {
+        for (line, name) in self.lines.iter().zip(name_units(self.lines)) {
             let call = Call { line, disk: tree.files.disk(), root: &tree.root, folder: &folder, limit: self.limit };
             let rendered = match workspace.run(&call) {
                 Ok(output) => {
@@ -122,11 +123,11 @@ impl Commands<'_> {
                 Err(error) => Err(error.into()),
             };
 
-            let rendered = rendered.or_else(|error| describe_failure(line, error, revision))?;
+            let rendered = rendered.or_else(|error| describe_failure(&name, error, revision))?;
             if !rendered.objects.is_empty() {
-                working.push(line.clone());
+                working.push(name.clone());
             }
-            candidates.push(Candidate::new(Unit { name: line.clone(), key: line.clone(), rendered }, true));
+            candidates.push(Candidate::new(Unit { key: name.clone(), name, rendered }, true));
         }
 
         let tolerance = if is_base { Tolerance::All } else { Tolerance::MissingInputs };
@@ -141,16 +142,43 @@ impl Commands<'_> {
     }
 }
 
+/// `helmfile`, `helmfile 2`. Reports show these names, and the rest of a line may have a password.
+fn name_units(lines: &[String]) -> Vec<String> {
+    let programs = Vec::from_iter(lines.iter().map(|line| find_program(line)));
+    let mut names = Vec::new();
+    for (place, program) in programs.iter().enumerate() {
+        let earlier = programs[..place].iter().filter(|other| *other == program).count();
+        names.push(if earlier == 0 { (*program).to_owned() } else { format!("{program} {}", earlier + 1) });
+    }
+    names
+}
+
+/// The file name of the first word that sets no variable.
+fn find_program(line: &str) -> &str {
+    for word in line.split_whitespace() {
+        let Some((_, value)) = word.split_once('=') else {
+            let name = word.rsplit('/').next().unwrap_or(word);
+            return if Command::is_program_name(name) { name } else { OUTPUT };
+        };
+        let unquoted = ['"', '\''].iter().find_map(|quote| value.strip_prefix(*quote)?.strip_suffix(*quote));
+        if unquoted.unwrap_or(value).contains(['"', '\'', '`', '(', '{', '\\']) {
+            // The next word may still be a part of this value.
+            break;
+        }
+    }
+    OUTPUT
+}
+
 /// A command that works for no revision is an error of the command line, and no part of a report.
-fn describe_failure(line: &str, error: RenderError, revision: Revision<'_>) -> Result<Rendered, RenderError> {
+fn describe_failure(name: &str, error: RenderError, revision: Revision<'_>) -> Result<Rendered, RenderError> {
     let error = match revision {
         Revision::Base => error,
-        Revision::Current(working) if !error.is_fatal() && working.iter().any(|it| it == line) => {
+        Revision::Current(working) if !error.is_fatal() && working.iter().any(|it| it == name) => {
             error.into_rejection()
         }
         Revision::Current(_) => return Err(error),
     };
-    let failure = Unrendered::new(format!("File {OUTPUT}"), OUTPUT.into(), &error, digest([line]));
+    let failure = Unrendered::new(format!("File {OUTPUT}"), OUTPUT.into(), &error, digest([name]));
     Ok(Rendered { unrendered: vec![failure], ..Rendered::default() })
 }
 
@@ -176,5 +204,23 @@ fn add_objects(value: Value, line: usize, to: &mut Rendered) {
         Value::Array(items) => items.into_iter().for_each(|item| add_objects(item, line, to)),
         Value::Object(fields) => fields.into_iter().for_each(|(_, field)| add_objects(field, line, to)),
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_is_named_by_its_program() {
+        let lines = [
+            "helmfile -e prod template",
+            "TOKEN='tulip' A=\"$B\" bin/helmfile template --set a=tulip",
+            "./render.sh tulip",
+            "TOKEN='red tulip' tk show",
+            "TOKEN=$(echo tulip ) tk show",
+        ];
+        let names = name_units(&lines.map(str::to_owned));
+        assert_eq!(names, ["helmfile", "helmfile 2", "render.sh", "--render", "--render 2"]);
     }
 }

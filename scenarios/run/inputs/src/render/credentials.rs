@@ -1,25 +1,18 @@
-//! The one filter that takes credentials out of reports and messages.
+//! The private text that rendering meets: the credentials of URLs, and the values that it puts into objects.
 //!
-//! The values of Secret objects never reach a simulation. But rendering copies some of them into other objects, where a
-//! message of the API server may quote them. Rendering notes each such text here, and the filter finds it again in any
-//! format, however that format escapes it.
+//! The values of Secret objects never reach a simulation. But rendering copies some of them into other objects, as it
+//! does with the values of `--set` and of ignored files. A message of the API server may quote them from there.
 
-use std::collections::BTreeSet;
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 
-use regex::{Captures, Regex, RegexBuilder};
+use private_text::{HIDDEN, Mask, Origins};
+use regex::{Captures, Regex};
 use serde_json::Value;
 
-const HIDDEN: &str = "REDACTED";
-/// Shorter texts occur in a report by chance. [bytes]
-const SHORTEST: usize = 6;
-/// The same for a word in lower case, such as `production`. [bytes]
-const SHORTEST_WORD: usize = 12;
-/// What JSON, Markdown or HTML make of the signs between two words of a text.
-const SIGNS: &str = r"(?:&#?[0-9a-zA-Z]+;|\\[nrt]|\\u[0-9a-f]{4}|[^0-9a-zA-Z\n])+";
+use super::rendered::Object;
 
 /// Like the record of the files that were read, this belongs to the process. No run reads it.
-static NOTED: Mutex<Noted> = Mutex::new(Noted { patterns: BTreeSet::new(), compiled: None });
+static NOTED: Mutex<Noted> = Mutex::new(Noted { origins: Origins::new(), has_values: false, mask: None });
 
 static USER: LazyLock<Regex> = LazyLock::new(|| {
     // A password may have a slash. A port has only digits.
@@ -32,30 +25,22 @@ static PARAMETER: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 struct Noted {
-    patterns: BTreeSet<String>,
+    origins: Origins,
+    /// Whether a chart has got values that are private unless it puts them into ordinary fields.
+    has_values: bool,
     /// `None` if it is outdated.
-    compiled: Option<Regex>,
+    mask: Option<Mask>,
 }
 
-/// The text without the credentials of URLs, and without the confidential texts that rendering has used.
-pub fn hide_credentials(text: &str) -> String {
-    let text = hide_in_urls(text);
-    let mut noted = lock_noted();
-    let Noted { patterns, compiled } = &mut *noted;
-    if patterns.is_empty() {
-        return text;
-    }
-
-    let compile = || {
-        // Of two patterns that begin alike, the longer one must come first.
-        let all = Vec::from_iter(patterns.iter().rev().map(String::as_str)).join("|");
-        RegexBuilder::new(&all).size_limit(usize::MAX).build().expect("it has only words and signs")
-    };
-    compiled.get_or_insert_with(compile).replace_all(&text, HIDDEN).into_owned()
+/// The mask for all that this process has rendered.
+pub fn make_mask() -> Mask {
+    let Noted { origins, mask, .. } = &mut *lock_noted();
+    mask.get_or_insert_with(|| origins.make_mask()).clone()
 }
 
-/// With HTTP, even the user's name may be a token. With SSH, it is needed and harmless.
-pub(super) fn hide_in_urls(text: &str) -> String {
+/// The text without the credentials of URLs. With HTTP, even the user's name may be a token. With SSH, it is needed
+/// and harmless.
+pub fn hide_in_urls(text: &str) -> String {
     let hide_user = |found: &Captures<'_>| {
         let is_harmless = found["scheme"].starts_with("ssh") && !found["user"].contains(':');
         if is_harmless { found[0].to_owned() } else { found["scheme"].to_owned() }
@@ -63,22 +48,30 @@ pub(super) fn hide_in_urls(text: &str) -> String {
     PARAMETER.replace_all(&USER.replace_all(text, hide_user), format!("${{name}}{HIDDEN}")).into_owned()
 }
 
+/// Notes the values that a chart gets from `--set` or from an ignored file.
+pub(super) fn note_values(add: impl FnOnce(&mut Origins)) {
+    let mut noted = lock_noted();
+    add(&mut noted.origins);
+    noted.has_values = true;
+    noted.mask = None;
+}
+
+/// Notes what a chart has printed, so that values in names, images and other ordinary fields stay readable.
+pub(super) fn note_objects(objects: &[Object]) {
+    let mut noted = lock_noted();
+    if noted.has_values {
+        for object in objects.iter().filter(|object| object.kind() != "Secret") {
+            noted.origins.add_object(&object.value);
+        }
+        noted.mask = None;
+    }
+}
+
 /// Notes a text that no report may have.
 pub(super) fn note_confidential(text: &str) {
-    const MAX_WORDS: usize = 400;
-
-    let text = text.trim();
-    let is_word = text.len() < SHORTEST_WORD && text.bytes().all(|byte| byte.is_ascii_lowercase());
-    let words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    let words = Vec::from_iter(words.take(MAX_WORDS));
-    // A number may also be one of the report, where JSON allows no word.
-    let has_letter = text.contains(|c: char| c.is_ascii_alphabetic());
-    if words.concat().len() >= SHORTEST && has_letter && !is_word {
-        let mut noted = lock_noted();
-        if noted.patterns.insert(words.join(SIGNS)) {
-            noted.compiled = None;
-        }
-    }
+    let mut noted = lock_noted();
+    noted.origins.add_secret(text.trim().as_bytes());
+    noted.mask = None;
 }
 
 /// The same for each text in the values that a chart gets from a Secret.
@@ -115,16 +108,7 @@ mod tests {
     #[test]
     fn urls_lose_users_and_tokens() {
         let text = "https://ci:p@ss@a.example/b?ref=v1&private_token=abc1 and ssh://git@a.example/b";
-        assert_eq!(hide_in_urls(text), "https://a.example/b?ref=v1&private_token=REDACTED and ssh://git@a.example/b");
+        assert_eq!(hide_in_urls(text), "https://a.example/b?ref=v1&private_token=(hidden) and ssh://git@a.example/b");
         assert_eq!(hide_in_urls("http://ci:p/q@a.example http://a:80/b@v1"), "http://a.example http://a:80/b@v1");
-    }
-
-    #[test]
-    fn a_value_is_found_however_it_is_escaped() {
-        for text in ["Tulip<\"harbour\">_9", "production", "123456789"] {
-            note_confidential(text);
-        }
-        let escaped = r#"Tulip<\"harbour\">_9, Tulip&lt;&quot;harbour&quot;&gt;\_9, production, 123456789"#;
-        assert_eq!(hide_credentials(escaped), "REDACTED, REDACTED, production, 123456789");
     }
 }

@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::accounting::Usage;
 use super::charts::{self, CHART, Chart};
+use super::credentials::{note_objects, note_values};
 use super::error::{Rejection, RenderError};
 use super::helm_failure::HelmFailure;
 use super::options::Options;
@@ -22,7 +23,7 @@ use super::rendered::{Object, Rendered, Tool, non_empty, or};
 use super::subcharts::{find_declaration, list_dependencies};
 use super::tree::{Bundle, Tree, digest, digest_call, has_extension, join};
 use super::withheld::{quote_path, withhold_message};
-use crate::files::Role;
+use crate::files::{Role, add_ignored_file};
 
 /// That of the simulated cluster.
 pub(super) const KUBERNETES: &str = "1.36.2";
@@ -95,7 +96,13 @@ impl HelmCall {
     }
 
     pub fn add_file(&mut self, tree: &mut Tree, path: &Path) -> Result<(), RenderError> {
-        self.values.push(Values::Text(tree.text(path, Role::File)?));
+        let text = tree.text(path, Role::File)?;
+        if tree.files.classify(&[tree.files.resolved(path)], &tree.unshown(Path::new(".")))[0].may_be_ignored() {
+            // The file may have several values in one line.
+            let values = api::yaml_document(&text).map(|values| values.to_string());
+            note_values(|origins| add_ignored_file(values.as_ref().unwrap_or(&text), origins));
+        }
+        self.values.push(Values::Text(text));
         self.value_files.insert(self.values.len(), tree.shown(path));
         self.remedy_file = Some(tree.shown(path));
         Ok(())
@@ -167,6 +174,7 @@ impl HelmCall {
             object.origin.release.has_assumed_namespace = run.is_some() && self.namespace.is_empty();
             object.origin.helm_run.clone_from(&run);
         }
+        note_objects(&rendered.objects);
         Ok(rendered)
     }
 

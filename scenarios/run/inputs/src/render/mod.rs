@@ -4,7 +4,7 @@
 //!
 //! * `tree` – the files that may be read; `discovery`, with `plain` – what is deployed on its own.
 //! * `kustomize`, with `layers`; `helm`, with `charts`, `pinning` and `random_names` – the two tools, which get copies.
-//! * `subcharts` – the dependency of a chart that has rendered an object.
+//! * `subcharts` – the dependency of a chart that has rendered an object; `set_option` – the syntax of `--set`.
 //! * `command` – any other tool, which the user names; `remote` – what `wavetank fetch` has to download.
 //! * `delivery`, with `flux`, `variables`, `argo` and `application_set` – replaces their objects by what they deploy.
 //! * `environments` – which units share a cluster, before and after a change; `base` – the files before it.
@@ -55,6 +55,7 @@ mod release;
 mod relevance;
 mod remote;
 mod rendered;
+mod set_option;
 mod shared_objects;
 pub mod sources;
 mod subcharts;
@@ -67,7 +68,7 @@ use std::path::{Path, PathBuf};
 pub use self::base::{AtRevision, Base, compare};
 pub use self::charts::is_chart;
 pub use self::command::Commands;
-pub use self::credentials::hide_credentials;
+pub use self::credentials::{hide_in_urls, make_mask};
 pub use self::definitions::CustomResource;
 pub use self::delivery::deploys_others;
 use self::discovery::Reading;
@@ -82,6 +83,7 @@ pub use self::remote::{Remote, RemoteSearch, find_cache};
 pub use self::rendered::{
     Delivery, MAX_REPLICAS, NOTE, Object, Origin, Rendered, Tool, UNRENDERED, Unrendered, name_generated_hook,
 };
+pub use self::set_option::Assignment;
 use self::tree::Tree;
 pub use self::withheld::{WithheldMessage, take_withheld_messages};
 use crate::files::{Folder, UserFiles};

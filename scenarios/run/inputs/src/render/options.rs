@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use toml::de::{DeTable, DeValue};
 
+use super::credentials::note_values;
 use super::error::RenderError;
 use super::release::InstalledReleases;
 use super::rendered::Rendered;
+use super::set_option::Assignment;
 use super::tree::Tree;
 use crate::files::{PROJECT_FILE, Role, without_dots};
 
@@ -54,6 +56,11 @@ impl Options {
 
     /// One for each time that the project lists the chart, or else one. What is given here wins.
     pub(super) fn for_chart(&self, tree: &Tree, chart: &Path) -> Result<Vec<Options>, RenderError> {
+        // The values that the project lists are published with it.
+        for assignment in self.set.iter().flat_map(|text| Assignment::split(text)) {
+            note_values(|origins| assignment.list_values().iter().for_each(|value| origins.add_setting(value)));
+        }
+
         let own = Options { values: self.values.iter().map(|path| tree.absolute(path)).collect(), ..self.clone() };
         let mut listed = listed(tree, chart)?;
         if listed.is_empty() || !own.values.is_empty() {
