@@ -1,5 +1,6 @@
 //! `wavetank sweep`: runs a script with many seeds and settings, and reports what they have in common.
 
+mod private_settings;
 mod profiles;
 mod trials;
 
@@ -9,6 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use ::inputs::files::UserFiles;
+use artifacts::writer::Audience;
 use artifacts::{Output, Place, files};
 use clap::Args;
 use diagnostics::PathText;
@@ -172,6 +174,8 @@ struct Prepared {
     options: Options,
     schedulers: BTreeMap<String, SchedulerConfiguration>,
     profiles: Profiles,
+    /// With the private values, which that of the header lacks.
+    grid: Grid,
     header: Header,
     seeds: Seeds,
     place: Place,
@@ -235,6 +239,7 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
         let values = schedulers.keys().cloned().collect();
         grid.push(Setting { name: SCHEDULER.to_owned(), values });
     }
+    options.varied.extend(grid.iter().filter(|it| it.values.len() > 1).map(|setting| setting.name.clone()));
     let grid = Grid(grid);
     if grid.count() > MAX_CONFIGURATIONS {
         return Err(CommandError::user(format!(
@@ -261,13 +266,13 @@ fn prepare(args: &SweepArgs) -> Result<Prepared, CommandError> {
         arguments,
         schedulers: files,
         profile_is_latency: grid.names().any(|name| name == PROFILE) && !has_profile,
-        grid,
+        grid: grid.clone(),
         seeds: seeds.to_string(),
         shard: args.shard.map(|shard| shard.to_string()),
     };
     check_values(&header, options.parsed.as_ref())?;
     let folder = place.choose(&SWEEP);
-    Ok(Prepared { script, options, schedulers, profiles, header, seeds, place, folder, theme })
+    Ok(Prepared { script, options, schedulers, profiles, grid, header, seeds, place, folder, theme })
 }
 
 /// Finds wrong names and values before they have cost a run for each seed.
@@ -287,8 +292,7 @@ impl Prepared {
     fn options(&self, task: &Task) -> Options {
         let mut options = self.options.clone();
         options.overrides.seed = Some(task.seed);
-        let grid = &self.header.grid;
-        for (name, value) in grid.names().zip(grid.values(task.configuration)) {
+        for (name, value) in self.grid.names().zip(self.grid.values(task.configuration)) {
             match (name, self.schedulers.get(value)) {
                 (SCHEDULER, Some(scheduler)) => options.overrides.scheduler = Some(scheduler.clone()),
                 (PROFILE, _) if self.header.profile_is_latency => options.overrides.profile = self.profiles.get(value),
@@ -336,17 +340,25 @@ fn swept(args: &SweepArgs) -> CommandResult {
         return Err(CommandError::user("--json prints the report, so with --on it needs --wait"));
     }
     let mut prepared = prepare(args)?;
+    let pool = pool(args.jobs)?;
+    let private = pool.install(|| private_settings::hide(&mut prepared));
+    if let Some(signal) = prepared.options.interrupt.signal() {
+        return Ok(signals::exit_code(signal));
+    }
+    if let Some(name) = private.filter(|_| args.cluster.are_used()) {
+        return Err(private_settings::refuse_jobs(&name));
+    }
+
     let folders = [prepared.folder.clone()];
     if args.restart {
         results::delete(&prepared.folder)?;
     }
     if args.out.is_none() && args.shard.is_none() && !prepared.folder.join(SWEEP.manifest).exists() {
         // Takes the folder before another script does.
-        Output::open(&prepared.place, SWEEP)?.finish();
+        Output::open(&prepared.place, SWEEP, Audience::PUBLIC)?.finish();
     }
     let results = Results::read(&folders)?;
     let all = tasks(&prepared.header.grid, &prepared.seeds, args.shard);
-    let pool = pool(args.jobs)?;
     pool.install(|| trials::check_results(&mut prepared, &results, &all))?;
 
     let mut open = Vec::new();

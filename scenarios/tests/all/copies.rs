@@ -128,6 +128,72 @@ fn a_sweep_takes_what_each_configuration_reads_and_notices_changes() {
     folder.run("merge a b --out c").ends(2).prints_error("2/a.txt was changed");
 }
 
+fn git(folder: &Folder, line: &str) {
+    let output = Command::new("git").args(line.split(' ')).current_dir(&folder.0).output().unwrap();
+    assert!(output.status.success(), "{line}: {output:?}");
+}
+
+#[test]
+fn a_file_that_git_ignores_is_copied_only_if_it_is_named() {
+    let folder = Folder::outside_of_repositories();
+    let secret = "{apiVersion: v1, kind: Secret, metadata: {name: a}, stringData: {a: b}}";
+    for name in ["own.key", "added.key", "inner/own.txt", "inner/new.key", "new.txt"] {
+        folder.write(name, "text");
+    }
+    folder.write("secret.yaml", secret);
+    folder.write("added.yaml", secret);
+    folder.write(".gitignore", "*.key\n");
+    folder.write("inner/.gitignore", "*.txt\n");
+    symlink("own.key", folder.0.join("link")).unwrap();
+    for line in ["init -q", "init -q inner", "add -f added.key added.yaml link"] {
+        git(&folder, line);
+    }
+    let sweep = |file: &str, more: &str| {
+        folder.write("a.rhai", &format!("cluster(#{{ nodes: 1 }}); shell(\"cat {file}\");"));
+        folder.run(&format!("sweep a.rhai {ON_KUBERNETES} {more}"))
+    };
+
+    for file in ["added.key", "added.yaml", "inner/new.key", "new.txt"] {
+        sweep(file, "").ends(0);
+    }
+    for file in ["own.key", "link", "inner/own.txt", "secret.yaml"] {
+        sweep(file, "--allow-read .").ends(2).prints_error(&format!("cannot copy {file}: git does not track it"));
+        sweep(file, &format!("--allow-read {file}")).ends(0);
+    }
+
+    // A sweep on this machine copies nothing, and still notices a change.
+    folder.run("sweep a.rhai --seed 1 --out here").ends(0);
+    folder.write("secret.yaml", "other");
+    folder.run("sweep a.rhai --seed 1 --out here").ends(2).prints_error("secret.yaml was changed");
+
+    let line = format!("sweep a.rhai {ON_KUBERNETES}");
+    let without_git = folder.run_with(&Vec::from_iter(line.split(' ')), |command| command.env("PATH", ""));
+    without_git.ends(2).prints_error("it is not known whether git ignores it");
+}
+
+#[test]
+fn the_files_of_a_sweep_have_ordinary_settings_and_no_password() {
+    let folder = Folder::new("copy-settings");
+    let script = r#"let password = setting("password", "");
+        let image = setting("image", "nginx");
+        cluster(#{ nodes: 1 });
+        kubectl(`create secret generic db --from-literal=a=${password}`);
+        kubectl(`create deployment web --image=${image} --replicas=${setting("replicas", 1)}`);
+        expect(pods().len() > 99, `logs in with ${password}`);"#;
+    folder.write("lab/a.rhai", script);
+    let sweep = |password: &str, more: &str| {
+        folder
+            .run(&format!("sweep lab/a.rhai --set image=nginx:1.28 --set replicas=5 --set password={password} {more}"))
+    };
+
+    sweep(VALUE[0], "--seed 1 --out one").ends(1).says("--set image=nginx:1.28").says("logs in with (hidden)");
+    sweep(VALUE[0], "--seeds 1..2 --out one").ends(1).prints_error("1 of 2 runs is finished").says("replicas=5");
+    sweep("rose-harbour-9", "--seed 1 --out one").ends(2).prints_error("other values of a hidden setting");
+    sweep(&format!("rose-harbour-9,{}", VALUE[0]), "--seed 1 --out two").ends(1).says("password=(hidden 2)");
+    sweep(VALUE[0], "--on slurm --dry-run").ends(2).prints_error("--set password may be private");
+    assert_no_value(&folder);
+}
+
 #[cfg(target_os = "linux")]
 #[test]
 fn a_sweep_runs_in_a_limited_address_space() {

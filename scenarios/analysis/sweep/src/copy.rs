@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use artifacts::relative;
 pub use inputs::files::{Copied, Secrets};
-use inputs::files::{Inputs, Refusal, UserFiles, common_folder, copies};
+use inputs::files::{Inputs, Refusal, UserFiles, common_folder, copies, copies_for_digests};
 use script::Script;
 
 /// The files that a script has read, as they may be passed on.
@@ -40,9 +40,16 @@ impl std::error::Error for CopyError {}
 impl Copies {
     /// Copies what runs of a script have read.
     pub fn of_inputs(script: &Script, inputs: &Inputs) -> Copies {
-        let files = UserFiles::real().of_script(&script.folder, script.is_page());
-        let copied = copies(&files, inputs);
+        Copies::arrange(script, copies(&UserFiles::real(), inputs, &script.folder))
+    }
 
+    /// The same with the private files, which must not be passed on.
+    pub fn for_digest(script: &Script, inputs: &Inputs) -> Copies {
+        Copies::arrange(script, copies_for_digests(&UserFiles::real(), inputs))
+    }
+
+    fn arrange(script: &Script, copied: BTreeMap<PathBuf, Result<Copied, Refusal>>) -> Copies {
+        let files = UserFiles::real().of_script(&script.folder, script.is_page());
         let own = files.resolved(&script.folder);
         let start = script::page::start_folder(&files, script);
         let top = common_folder(&start, copied.keys());
@@ -106,17 +113,17 @@ mod tests {
             fs::write(folder.path().join(name), text).unwrap();
         }
         for (text, expected) in [
-            ("cluster(#{ from: \"dump\" }); kubectl(\"apply -f own.yaml\");", "dump/a.yaml Removed, own.yaml Kept"),
+            ("cluster(#{ from: \"dump\" }); kubectl(\"apply -f own.yaml\");", "dump/a.yaml Removed, own.yaml None"),
             ("cluster(#{\n from: [\"./own.yaml\", \"dump/\"] });", "dump/a.yaml Removed, own.yaml Removed"),
             ("let f = \"own.yaml\"; cluster(#{ from: f });", "own.yaml Removed"),
             (
                 "cluster(#{ from: setting(\"d\", \"dump\") }); kubectl(\"apply -f own.yaml\");",
-                "dump/a.yaml Removed, own.yaml Kept",
+                "dump/a.yaml Removed, own.yaml None",
             ),
             ("let d = \"dump\"; cluster(#{ from: d });", "dump/a.yaml Removed"),
             ("cluster(); shell(\"cat stored.yaml cut.json\");", "stored.yaml Removed"),
             ("cluster(); shell(\"ls -lR; echo own.yaml > stored.yaml\"); // dump/a.yaml", ""),
-            ("cluster(); shell(\"cp o*.yaml /tmp\");", "own.yaml Kept"),
+            ("cluster(); shell(\"cp o*.yaml /tmp\");", "own.yaml None"),
         ] {
             let script = Script { name: "a.rhai".into(), folder: folder.path().into(), text: text.into() };
             let copies = run_and_copy(&script);
@@ -125,7 +132,7 @@ mod tests {
                 files.chain(copies.problems.iter().map(|it| format!("{} refused", it.name))).collect();
             assert_eq!(found.join(", "), expected, "{text}");
             for file in copies.files.values() {
-                assert_eq!(String::from_utf8_lossy(&file.content).contains("tulip"), file.secrets == Secrets::Kept);
+                assert_eq!(String::from_utf8_lossy(&file.content).contains("tulip"), file.secrets == Secrets::None);
             }
         }
     }

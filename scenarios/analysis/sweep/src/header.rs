@@ -17,7 +17,8 @@ pub struct Header {
     pub version: String,
     /// The script as it was named on the command line.
     pub script: String,
-    /// Digest of the script. In older results, whose runs do not list their inputs, it covers those too.
+    /// Digest of the script and of the values that `grid` hides. In older results, whose runs do not list their inputs,
+    /// it covers those too.
     pub sha256: String,
     /// Further arguments that change runs, such as `--until 10m`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -66,7 +67,8 @@ impl Header {
             Err(format!("were made by wavetank {}, and this is {}", other.version, self.version))
         } else if self.sha256 != other.sha256 {
             Err(format!(
-                "come from another script, or from {} before it or a file that it reads was changed",
+                "come from another script, or from {} before it or a file that it reads was changed, or from other \
+                 values of a hidden setting",
                 other.script
             ))
         } else if let Some((name, _)) = scheduler {

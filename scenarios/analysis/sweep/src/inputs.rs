@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use artifacts::relative;
-use inputs::files::{Input, Inputs, Role, UserFiles, copies, without_dots};
+use inputs::files::{Input, Inputs, Role, UserFiles, copies_for_digests, without_dots};
 use script::Script;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -30,7 +30,7 @@ pub fn versions(script: &Script, inputs: &Inputs) -> Versions {
     let own = files.resolved(&script.folder);
 
     let mut versions = Versions::new();
-    for (path, copy) in copies(&files, inputs) {
+    for (path, copy) in copies_for_digests(&files, inputs) {
         let Ok(copy) = copy else { continue };
         if inputs[&path].roles.contains(&Role::Published) {
             continue;

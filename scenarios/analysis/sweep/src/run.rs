@@ -29,7 +29,7 @@ pub fn run(
 ) -> Option<(Record, Vec<Report>)> {
     let caught = panics::contain(|| {
         let run = script::run_with(files, script, &options(), Box::new(Unwatched));
-        let record = record(&run, task);
+        let record = hide_private_text(record(&run, task), &run);
         let errors = if run.crash().is_some() { Vec::new() } else { run.reports };
         (record, errors)
     });
@@ -37,6 +37,20 @@ pub fn run(
         return None;
     }
     Some(caught.unwrap_or_else(|crash| (empty(task, Ending::Crashed(crash.cause)), Vec::new())))
+}
+
+/// All files of a sweep are made from the records, also by other processes, which do not know the mask.
+fn hide_private_text(mut record: Record, run: &Run) -> Record {
+    let mask = run.mask();
+    let messages = match &mut record.end {
+        Ending::Held => &mut [][..],
+        Ending::Mistaken(messages) | Ending::Failed(messages) => messages.as_mut_slice(),
+        Ending::Stopped(message) | Ending::Crashed(message) => std::slice::from_mut(message),
+    };
+    for message in messages {
+        *message = mask.hide(message);
+    }
+    mask.hide_in_data(record)
 }
 
 fn empty(Task { configuration, seed, attempt }: Task, end: Ending) -> Record {

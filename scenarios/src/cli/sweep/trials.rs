@@ -42,10 +42,11 @@ pub(super) fn check_results(prepared: &mut Prepared, results: &Results, all: &[T
         all.iter().find(|task| found(task.configuration, task.seed).is_some_and(|run| run.exit_code < ERROR));
     let mut changed = inputs::changed(&prepared.script, &results.inputs).cloned();
 
-    if first.header.sha256 != prepared.header.sha256 && prepared.profiles.paths().next().is_none() {
+    let has_plain_digest = prepared.profiles.paths().next().is_none() && prepared.header.grid == prepared.grid;
+    if first.header.sha256 != prepared.header.sha256 && has_plain_digest {
         // Older results have one digest for the script and its files. The sweep goes on with it if it still holds.
         let read = finished.or(all.first()).map(|task| inputs_of(prepared, task)).unwrap_or_default();
-        prepared.header.sha256 = inputs::digest(&prepared.script, &Copies::of_inputs(&prepared.script, &read));
+        prepared.header.sha256 = inputs::digest(&prepared.script, &Copies::for_digest(&prepared.script, &read));
     } else if let Some(task) = finished.filter(|_| changed.is_none() && results.warnings.is_empty()) {
         // Only a run shows whether a new file counts, such as one in a folder that is applied. A damaged line
         // may have listed it.

@@ -81,6 +81,8 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     if copies.folder != sweep.script.folder {
         words.splice(0..0, [format!("--{ALLOW}"), packed.start.clone()]);
     }
+    // A container has no repository, and must take the same text for published as this machine does.
+    words.splice(0..0, copies.files.keys().flat_map(|name| [format!("--{ALLOW}"), format!("{}/{name}", packed.start)]));
     let objects = objects(&Job { sweep: words, ..job.clone() }, &cluster, &results, packed)?;
     if !copies.files.is_empty() {
         let files = counted(copies.files.len(), "file");
@@ -88,11 +90,6 @@ pub(super) fn submit(args: &ClusterArgs, job: &Job, sweep: &Sweep<'_>) -> Result
     }
     for name in copies.with(Secrets::Removed) {
         (sweep.print_progress)(&format!("note: the ConfigMap has {name} without the values of its Secrets"));
-    }
-    for name in copies.with(Secrets::Kept) {
-        (sweep.print_progress)(&format!(
-            "warning: the ConfigMap has the manifest {name} with the values of its Secrets"
-        ));
     }
     let yaml = objects.each_ref().map(api::yaml_text).join("---\n");
     write(sweep, FOLDER, [(MANIFEST, yaml), (FETCH, fetch_script(job, &cluster, &results))])?;

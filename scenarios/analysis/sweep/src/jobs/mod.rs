@@ -12,7 +12,7 @@ mod words;
 
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::Batch;
+use artifacts::writer::{Audience, Batch};
 use clap::{Args, ValueEnum};
 use diagnostics::{Diagnostic, PathText};
 use script::{Interrupt, Script};
@@ -204,7 +204,8 @@ impl ClusterArgs {
 
 /// Writes files into a subfolder of the sweep, and reports them.
 fn write(sweep: &Sweep<'_>, folder: &str, files: [(&str, String); 2]) -> Result<(), Diagnostic> {
-    let mut batch = Batch::new(sweep.folder);
+    // A masked job would not work, so private settings and files were refused before.
+    let mut batch = Batch::new(sweep.folder, Audience::PUBLIC);
     let mut lines = String::new();
     for (name, text) in files {
         let path = batch.add(&format!("{folder}/{name}"), text).map_err(|error| error.diagnostic())?;

@@ -9,6 +9,7 @@ mod parquet;
 mod problems;
 mod text;
 
+use artifacts::writer::Audience;
 use artifacts::{Output, Place, Source, Written};
 use serde_json::json;
 use wavetank_reports::canvas::{self, Scene};
@@ -94,7 +95,8 @@ impl Report {
     /// Writes all files, and returns warnings about letters that the bitmaps lack. The error, a sentence, means that
     /// none were written.
     pub fn write(&self, place: &Place, theme: &Theme) -> Result<(Written, Vec<String>), String> {
-        let mut output = Output::open(place, SWEEP)?;
+        // The results were masked before they were stored.
+        let mut output = Output::open(place, SWEEP, Audience::PUBLIC)?;
         let mut add = |name: &str, content: Result<Vec<u8>, String>| match content {
             Ok(bytes) => output.add(name, |out| out.write_all(&bytes)),
             Err(problem) => output.lacks(name, &problem),
