@@ -24,6 +24,8 @@ pub enum Error {
     Render(#[from] RenderError),
     NoManifests(String),
     NoWorkloads,
+    /// The keys of `--set` whose values may be private, and for which the chart takes no stand-in.
+    PrivateValues(String),
     Duplicate {
         object: String,
         first: String,
@@ -66,6 +68,11 @@ impl Error {
                 "the manifests have no Deployment, StatefulSet, DaemonSet, Job, CronJob or Pod, \
                  so there is nothing to test",
             ),
+            Error::PrivateValues(keys) => Diagnostic::new(format!(
+                "the tests must not have the value of --set {keys}, which may be private, but with another value the \
+                 chart fails or has other objects"
+            ))
+            .with_hint("write a value that others may see into a file, and pass that file with --values"),
             Error::Duplicate { object, first, second } => {
                 let message =
                     format!("the manifests have {object} twice, with different content: in {first} and in {second}");

@@ -1,6 +1,7 @@
 //! Describes unknown images as the manifests show them.
 
 use import::servers::{Server, learn_servers, list_declared_ports, split_image, to_page};
+use private_text::Mask;
 use references::{Field, Manifest};
 use serde_json::{Map, Value, json};
 
@@ -15,13 +16,14 @@ const TEMPLATE: &str = include_str!("../templates/images.in");
 pub(crate) fn describe(
     application: &Application<'_>,
     project: &Project,
+    mask: &Mask,
     notes: &mut Vec<String>,
 ) -> Map<String, Value> {
     let workloads = application.workloads.iter().map(|workload| workload.object);
     let manifests = Vec::from_iter(workloads.chain(application.services.iter().copied()).map(Manifest));
 
     let mut entries = Map::new();
-    for (name, server) in learn_servers(&manifests) {
+    for (name, mut server) in learn_servers(&manifests) {
         if server.ports.is_empty() || !server.containers.iter().any(|it| needs_description(*it, project)) {
             continue;
         }
@@ -32,6 +34,8 @@ pub(crate) fn describe(
                 target(workload.0)
             ));
         }
+        // A path may come from a command in an ignored file, such as that of a webhook with its token.
+        server.paths.retain(|path| mask.hide_in_file(path) == path.as_str());
         entries.insert(name.to_owned(), to_entry(server));
     }
     entries

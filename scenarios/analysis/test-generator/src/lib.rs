@@ -8,6 +8,7 @@
 //! continue to work.
 //!
 //! * `sources` reads the manifests, and `application` finds the workloads and Services in them.
+//! * `private_values` keeps passwords out of the tests.
 //! * `images`, `nodes`, `stand_ins`, `timing` and `usage` infer what the manifests expect.
 //! * `scripts` fills the templates, `project` adds to `wavetank.toml`, and `trial` tries the result.
 
@@ -15,6 +16,7 @@ mod application;
 mod error;
 mod images;
 mod nodes;
+mod private_values;
 mod project;
 mod scripts;
 mod sources;
@@ -26,7 +28,7 @@ mod usage;
 
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::{self, Readers};
+use artifacts::writer::{self, Audience, Readers};
 use inputs::files::UserFiles;
 use inputs::render;
 
@@ -61,7 +63,7 @@ pub fn generate(manifests: &[PathBuf], folder: &Path, options: &render::Options)
             "the manifests have no Service to send requests to, so the tests cannot detect lost requests".to_owned(),
         );
     }
-    let images = images::describe(&application, &project, &mut notes);
+    let images = images::describe(&application, &project, &project.describe_origins().make_mask(), &mut notes);
     let stand_ins = stand_ins::for_cluster(&application, &project, &mut notes);
     let suite = Suite { application: &application, project: &project, sources: &sources, images: &images, stand_ins };
     let files: Vec<(PathBuf, String)> =
@@ -75,7 +77,7 @@ pub fn generate(manifests: &[PathBuf], folder: &Path, options: &render::Options)
     let mut created = Vec::new();
     let write_all = || {
         for (path, text) in files {
-            writer::create(&path, text, Readers::Usual)?;
+            writer::create(&path, text, Readers::Usual, &Audience::PUBLIC)?;
             created.push(path);
         }
         project.write(&images::toml(&images))

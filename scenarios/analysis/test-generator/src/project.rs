@@ -2,8 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use artifacts::writer::{self, Readers};
-use inputs::files::{Folder, PROJECT_FILE, UserFiles, decode_lossy, without_dots};
+use artifacts::writer::{self, Audience, Readers};
+use inputs::files::{Folder, InputRecord, PROJECT_FILE, UserFiles, decode_lossy, without_dots};
+use inputs::render;
+use private_text::Origins;
 use serde_json::{Map, Value};
 use simulation::project::ProjectFile;
 use simulation::spec;
@@ -24,6 +26,8 @@ pub(crate) struct Project {
     pub images: Images,
     /// The file, if it exists.
     content: Option<Vec<u8>>,
+    /// What was read through `root`.
+    read: InputRecord,
 }
 
 impl Project {
@@ -43,11 +47,29 @@ impl Project {
         }
 
         let cluster = ProjectFile::find(files, &root)?.cluster().clone();
-        let root = files.of_script(&root, false).folder(root);
+        let (recorded, read) = files.of_script(&root, false).with_own_record();
+        let root = recorded.folder(root);
         let images = cluster.get("images").map(|images| spec::images::from_script(images, &root));
         let images = images.transpose().map_err(|why| Error::unreadable(PROJECT_FILE, why))?.unwrap_or_default();
         let content = root.bytes(PROJECT_FILE).ok();
-        Ok(Project { root, tests, cluster, images, content })
+        Ok(Project { root, tests, cluster, images, content, read })
+    }
+
+    /// Describes the files that were read so far.
+    pub fn describe_origins(&self) -> Origins {
+        let files = self.root.files.unrecorded();
+        let inputs = self.read.inputs();
+        let mut origins = Origins::new();
+        files.describe_origins(&inputs, &self.root.path, &mut origins);
+
+        // The tests need the manifests, so new ones are committed with them. A saved cluster is no manifest.
+        for (path, status) in files.classify_inputs(&inputs, &self.root.path) {
+            let real = &inputs[path].real;
+            if !status.may_be_ignored() && !render::is_saved_cluster(&files, real) {
+                origins.add_published(&files.read(real).unwrap_or_default());
+            }
+        }
+        origins
     }
 
     pub fn sets_any(&self, keys: &[&str]) -> bool {
@@ -67,11 +89,12 @@ impl Project {
         let path = PathBuf::from(writer::relative(&here, &self.root.path.join(PROJECT_FILE)));
 
         match &self.content {
-            None => writer::create(&path, format!("{NEW_FILE}{images}"), Readers::Usual)?,
+            None => writer::create(&path, format!("{NEW_FILE}{images}"), Readers::Usual, &Audience::PUBLIC)?,
             Some(_) if images.is_empty() || !self.takes_images() => return Ok(None),
             Some(old) => {
                 let line_end = if old.contains(&b'\r') { "\r\n" } else { "\n" };
-                writer::update(&path, [old.as_slice(), images.replace('\n', line_end).as_bytes()].concat())?;
+                let content = [old.as_slice(), images.replace('\n', line_end).as_bytes()].concat();
+                writer::update(&path, content, &Audience::Author)?;
             }
         }
         Ok(Some(path))

@@ -12,6 +12,7 @@ use serde_json::Value;
 use simulation::saved_cluster::is_standard_input;
 
 use crate::error::Error;
+use crate::private_values::{PublicSettings, STAND_IN, have_same_names};
 use crate::project::Project;
 use crate::text::{joined, literal};
 
@@ -71,14 +72,30 @@ impl Sources {
         let values = options.values.iter().map(|path| within(project, path)).collect::<Result<Vec<_>, _>>()?;
         let mut from_root = options.clone();
         from_root.values = values.iter().map(PathBuf::from).collect();
-        self.add(path, render::for_script(&project.root, path, &from_root)?);
+        let mut objects = render::for_script(&project.root, path, &from_root)?;
+        if !options.set.is_empty() {
+            let PublicSettings { set, replaced } =
+                PublicSettings::choose(&options.set, &objects, project.describe_origins());
+            if !replaced.is_empty() {
+                let keys = replaced.join(", ");
+                from_root.set = set;
+                let again = render::for_script(&project.root, path, &from_root).ok();
+                let again = again.filter(|again| have_same_names(&objects, again));
+                objects = again.ok_or_else(|| Error::PrivateValues(keys.clone()))?;
+                self.notes.push(format!(
+                    "the tests set {keys} to \"{STAND_IN}\", because your value may be private; if others may see it, \
+                     write it into lib/app.rhai"
+                ));
+            }
+        }
+        self.add(path, objects);
 
         let list = |texts: &[String]| {
             (!texts.is_empty()).then(|| format!("[{}]", joined(texts.iter().map(|it| literal(it)), ", ")))
         };
         let keys = [
             ("values", list(&Vec::from_iter(values.iter().map(|path| from_tests(project, path))))),
-            ("set", list(&options.set)),
+            ("set", list(&from_root.set)),
             ("release", options.release.as_deref().map(literal)),
             ("namespace", options.namespace.as_deref().map(literal)),
         ];
