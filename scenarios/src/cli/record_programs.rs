@@ -2,11 +2,13 @@
 //!
 //! The run that the user sees comes after that and is a replay, so it has the same bytes as every later one.
 
+mod private_inputs;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use artifacts::writer;
+use artifacts::writer::{self, Audience};
 use clap::Args;
 use diagnostics::PathText;
 use host_files::program::on_path;
@@ -74,7 +76,9 @@ impl RecordPrograms {
                 MAX_RECORDING >> 20
             )));
         }
-        writer::update(path, text)?;
+        // A masked recording would not fit its lesson, so one with private text is refused.
+        private_inputs::check(&recording, script, options)?;
+        writer::update(path, text, &Audience::PUBLIC)?;
         write_stderr(&format!("recorded      {}", path.to_text()));
         Ok(())
     }

@@ -111,6 +111,29 @@ fn a_recording_has_no_credentials_and_no_paths_of_the_machine() {
 }
 
 #[test]
+fn a_recording_has_no_text_of_an_ignored_file() {
+    for (command, refusal) in [
+        ("source private.env; tool a", None),
+        ("source private.env; tool a --password=$PASSWORD", Some("--set in its argument 2")),
+        ("source private.env; export PASSWORD; tool a", Some("its variable $PASSWORD")),
+        ("cp private.env /tmp/values; tool /tmp/values", Some("tool reads private.env, which git ignores")),
+    ] {
+        let folder = lab(r#"test -f "$1" && cksum < "$1"; echo done"#, &[command]);
+        folder.write("lab/private.env", "PASSWORD=Tulip7Harbour9x\n");
+        folder.write(".gitignore", "*.env\n");
+        assert!(std::process::Command::new("git").args(["init", "-q"]).arg(&folder.0).status().unwrap().success());
+
+        if let Some(refusal) = refusal {
+            record(&folder, "tool").ends(2).prints_error(refusal);
+            assert!(!folder.0.join(RECORDING).exists());
+            record(&folder, "tool --allow-read lab/private.env").ends(0);
+        } else {
+            record(&folder, "tool").ends(0);
+        }
+    }
+}
+
+#[test]
 fn a_changed_command_or_file_is_reported() {
     let folder = lab("cat - $1/*", &["echo in | LEVEL=1 tool chart 2>/dev/null || true"]);
     folder.write("lab/chart/values.yaml", "a: 1\n");
