@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use ::book::live::{BUILT, FOLDER};
 use browser::Bundle;
 use diagnostics::PathText;
-use inputs::files::{Inputs, MAX_FILE, MISSING};
+use inputs::files::{Inputs, MAX_FILE, MISSING, Refusal};
 use script::console::Source;
 use script::{Options, Run, Script, Unwatched};
 
@@ -47,8 +47,8 @@ pub(super) fn bundle(
     let Some(session) = &run.session else { return Ok(None) };
     let bundle = Bundle::of(session.files(), inputs, script, options)?;
     bundle.paths().for_each(|path| print(&format!("published     {path}, which {} reads\n", script.name)));
-    for path in bundle.paths_with_secrets() {
-        write_stderr(&format!("warning: the site has the manifest {path} with the values of its Secrets"));
+    for path in &bundle.ignored {
+        write_stderr(&format!("warning: the site lacks {path}: {}", Refusal::Ignored));
     }
 
     let Source { files, script, options } = bundle.source();

@@ -13,15 +13,17 @@ use ::book::draft::{Draft, Remedies, list_decisions};
 use ::book::figures::{ChartedCluster, figures};
 use ::book::findings::findings;
 use ::book::offers::ChapterOffers;
-use ::book::site::{Chapter, Overview, Site};
+use ::book::site::{Chapter, Overview, Site, SiteFiles};
 use ::book::{corrections, draft, earlier, pictures, review};
 use artifacts::charts::Drawings;
 use artifacts::lesson::Lesson;
+use artifacts::writer::Audience;
 use artifacts::{Output, Place, Source, run_page};
 use clap::Args;
 use diagnostics::PathText;
 use figures::chart_request::DefaultPictures;
 use inputs::files::{InputRecord, PROJECT_FILE, UserFiles};
+use private_text::Mask;
 use script::page::is_scenario;
 use script::{Checkpoints, Interrupt, Options, Run, Script};
 
@@ -99,6 +101,7 @@ struct Made {
     exit_code: u8,
     /// A line for each failed expectation.
     failed: String,
+    mask: Mask,
 }
 
 /// Names the manifest that lists the files which this command has written.
@@ -134,6 +137,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     let user_files = drafting.append_to_project(tried.as_deref().unwrap_or(""));
 
     let mut attempts = Vec::new();
+    let mut masks = Vec::new();
     for source in &sources {
         let made = panics::contain(|| chapter(args, &user_files, source, &interrupt, &drafting.checkpoints));
         if let Some(code) = signals::find_abandoned_pass_code(&interrupt) {
@@ -146,7 +150,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
             code = signals::exit_code(signal);
             break;
         }
-        let Made { mut chapter, mut attempt, exit_code: worst, failed } = match made {
+        let Made { mut chapter, mut attempt, exit_code: worst, failed, mask } = match made {
             Ok(made) => made?,
             Err(crash) => {
                 code = CommandError::from(crash).report();
@@ -158,6 +162,7 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
         earlier::correct_causes(&mut chapter.lesson, &attempts);
         attempt.lesson.clone_from(&chapter.lesson);
         attempts.push(attempt);
+        masks.push(mask);
         code = code.max(worst);
         let state = match findings(&chapter.lesson).any(|finding| finding.is_problem()) {
             _ if worst != FINE => "with errors",
@@ -176,8 +181,8 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
     code = interrupt.signal().map_or(code, signals::exit_code);
     let drafted = draft.write_text(&drafting.course);
 
-    let mut output = Output::open(&place, BOOK)?;
-    let mut files = site.files();
+    let mut output = Output::open(&place, BOOK, Audience::Others(Mask::union(&masks)))?;
+    let SiteFiles { made: mut files, copies } = site.files();
     if ::book::diagrams::stay_text_in(&files) {
         write_stderr(
             "warning: the site shows its Mermaid diagrams as text, because this wavetank was built without Mermaid\n\
@@ -195,8 +200,11 @@ pub(super) fn book(args: &BookArgs) -> CommandResult {
         output.keep_earlier();
     }
 
-    for (name, content) in files.into_iter().chain(built.into_iter().flatten()) {
+    for (name, content) in files {
         output.add(&name, |out| out.write_all(&content));
+    }
+    for (name, content) in copies.into_iter().chain(built.into_iter().flatten()) {
+        output.add_unmasked(&name, |out| out.write_all(&content));
     }
     let written = output.finish();
     print(&format!("written       {}\n", out.join("index.html").to_text()));
@@ -298,7 +306,13 @@ fn chapter(
     let mut chapter =
         Chapter { lesson, source, figures: Vec::new(), pictures, offers, viewer: None, overviews, bundle: None };
     let Some((mut run, attempt)) = run.zip(attempt) else {
-        return Ok(Made { chapter, attempt: Attempt::default(), exit_code: FINE, failed: String::new() });
+        return Ok(Made {
+            chapter,
+            attempt: Attempt::default(),
+            exit_code: FINE,
+            failed: String::new(),
+            mask: Mask::NONE,
+        });
     };
     chapter.offers.sections = std::mem::take(&mut run.outline.offers);
     chapter.offers.left_out = run.outline.sections_without_offers;
@@ -333,7 +347,8 @@ fn chapter(
     let failed =
         run.checks.failed.iter().map(|check| review::line("failed", &format!("{}: {}", check.place, check.message)));
     let mistakes = run.steps.without_effect.iter().map(|mistake| review::line("failed", &mistake.to_string()));
-    Ok(Made { chapter, attempt, exit_code: run.exit_code(), failed: failed.chain(mistakes).collect() })
+    let failed = failed.chain(mistakes).collect();
+    Ok(Made { chapter, attempt, exit_code: run.exit_code(), failed, mask: run.mask().clone() })
 }
 
 /// The timeline of a run in both themes, and the resilience chart of a run with faults.

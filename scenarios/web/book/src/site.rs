@@ -63,18 +63,26 @@ struct Page<'a> {
 
 type File = (String, Vec<u8>);
 
+pub struct SiteFiles {
+    /// Those that are made from the runs, the index first.
+    pub made: Vec<File>,
+    /// wavetank's own scripts and styles, and the sources of live lessons. They work only as they are.
+    pub copies: Vec<File>,
+}
+
 impl Site {
     /// Names and contents of all files.
-    pub fn files(&self) -> Vec<File> {
+    pub fn files(&self) -> SiteFiles {
         let names = self.names();
         let named = || self.chapters.iter().zip(names.iter().map(String::as_str));
         let known: BTreeMap<PathBuf, &str> = named().map(|(it, name)| (links::plain(&it.source), name)).collect();
-        let mut files = vec![
+        let mut files = Vec::new();
+        let mut copies = vec![
             ("style.css".to_owned(), include_bytes!("style.css").to_vec()),
             ("book.js".to_owned(), include_bytes!("book.js").to_vec()),
         ];
         if self.chapters.iter().any(|chapter| chapter.bundle.is_some()) {
-            files.extend(live::files());
+            copies.extend(live::files());
         }
         let review = self.name_review();
         let mut shared = BTreeMap::new();
@@ -86,10 +94,11 @@ impl Site {
                 convert(&chapter.pieces(name, &pictures), Known { folder, chapters: &known, pictures: &pictures });
             pages.push(Page { name, opening: opening(&chapter.lesson), html });
             files.extend(chapter.files(name));
+            copies.extend(chapter.bundle.iter().map(|bundle| (bundle_file(name), bundle.clone().into_bytes())));
             files.extend(chapter.offers.list_files(&format!("{review}/{name}")));
         }
         if pages.iter().any(|page| diagrams::are_drawn_in(&page.html.body)) {
-            files.extend(diagrams::files());
+            copies.extend(diagrams::files());
         }
         files.extend(shared.into_iter().map(|(name, content)| (name, content.to_vec())));
         for (place, page) in pages.iter().enumerate() {
@@ -98,7 +107,7 @@ impl Site {
         let index = if self.is_one_page && !pages.is_empty() { self.page(&pages, 0) } else { self.index(&pages) };
         files.insert(0, ("index.html".to_owned(), index.into_bytes()));
         files.extend(self.review_file().map(|name| (name, self.review(&pages).into_bytes())));
-        files
+        SiteFiles { made: files, copies }
     }
 
     /// The name of the page with what the author should look at, if there is anything. No other page links to it.
@@ -294,7 +303,6 @@ impl Chapter {
     fn files(&self, name: &str) -> Vec<File> {
         let mut files =
             Vec::from_iter(self.viewer.iter().map(|it| (format!("{name}/run.html"), it.clone().into_bytes())));
-        files.extend(self.bundle.iter().map(|bundle| (bundle_file(name), bundle.clone().into_bytes())));
         for figure in &self.figures {
             let file = |ending: &str| figure_file(figure, name, ending);
             files
@@ -377,8 +385,8 @@ mod tests {
     }
 
     fn files(chapters: Vec<Chapter>) -> BTreeMap<String, String> {
-        let files = Site { title: "My <lab>".into(), chapters, ..Site::default() }.files();
-        files.into_iter().map(|(name, content)| (name, String::from_utf8(content).unwrap())).collect()
+        let SiteFiles { made, copies } = Site { title: "My <lab>".into(), chapters, ..Site::default() }.files();
+        made.into_iter().chain(copies).map(|(name, content)| (name, String::from_utf8(content).unwrap())).collect()
     }
 
     #[test]

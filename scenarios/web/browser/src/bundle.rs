@@ -1,6 +1,6 @@
 //! A page or script with the files that it needs, without the author's disk.
 //!
-//! A site is public, so it gets only the files that the run has read, and no hidden ones such as `.env`.
+//! A site is public, so it gets only the files that the run has read, and no hidden or ignored ones.
 
 use std::path::{Path, PathBuf};
 
@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use diagnostics::PathText;
 use host_files::MemoryDisk;
-use inputs::files::{Inputs, Refusal, Secrets, UserFiles, common_folder, copies};
+use inputs::files::{Inputs, Refusal, UserFiles, common_folder, copies};
 use script::console::Source;
 use script::page::start_folder;
 use script::{Options, PAGE_HORIZON, Script};
@@ -29,6 +29,9 @@ pub struct Bundle {
     profile: Option<String>,
     /// As text, since JavaScript has no such numbers.
     seed: Option<String>,
+    /// The paths of the files that were left out because they may be private.
+    #[serde(skip)]
+    pub ignored: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,9 +40,6 @@ struct File {
     /// In base64.
     content: String,
     executable: bool,
-    /// Whether it is a manifest with the values of Secrets.
-    #[serde(skip)]
-    has_secrets: bool,
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -54,7 +54,7 @@ pub enum BundleError {
 impl Bundle {
     /// `inputs` are those of the script's run.
     pub fn of(files: &UserFiles, inputs: &Inputs, script: &Script, options: &Options) -> Result<Bundle, BundleError> {
-        let copied = copies(files, inputs);
+        let copied = copies(files, inputs, &script.folder);
         if copied.values().flatten().map(|file| file.content.len()).sum::<usize>() > MAX_BYTES {
             return Err(BundleError::TooLarge(script.name.clone()));
         }
@@ -69,11 +69,16 @@ impl Bundle {
         };
 
         let mut taken = Vec::new();
+        let mut ignored = Vec::new();
         for (path, file) in copied.into_iter().filter(|(path, _)| !is_hidden(&below(path))) {
             let path = below(&path).to_text();
-            let file = file.map_err(|why| BundleError::Unreadable(path.clone(), why))?;
-            let has_secrets = file.secrets == Secrets::Kept;
-            taken.push(File { path, content: STANDARD.encode(file.content), executable: file.executable, has_secrets });
+            match file {
+                Ok(file) => {
+                    taken.push(File { path, content: STANDARD.encode(file.content), executable: file.executable });
+                }
+                Err(Refusal::Ignored) => ignored.push(path),
+                Err(why) => return Err(BundleError::Unreadable(path, why)),
+            }
         }
 
         taken.sort_by(|a, b| a.path.cmp(&b.path));
@@ -85,17 +90,13 @@ impl Bundle {
             files: taken,
             profile: options.overrides.profile.clone(),
             seed: options.overrides.seed.map(|seed| seed.to_string()),
+            ignored,
         })
     }
 
     /// Those of its files.
     pub fn paths(&self) -> impl Iterator<Item = &str> {
         self.files.iter().map(|file| file.path.as_str())
-    }
-
-    /// Those of the manifests that have the values of their Secrets.
-    pub fn paths_with_secrets(&self) -> impl Iterator<Item = &str> {
-        self.files.iter().filter(|file| file.has_secrets).map(|file| file.path.as_str())
     }
 
     pub fn source(&self) -> Source {
