@@ -49,12 +49,12 @@ pub(super) fn write(
         add(report, result.map(|()| true).map_err(CommandError::from));
     }
     if update {
-        add(path, write_outputs(run, mask, path));
+        add(path, write_outputs(run, path));
     }
 }
 
 /// Writes the outputs into the page; false if it has them already.
-pub(super) fn write_outputs(run: &PageRun, mask: &Mask, path: &Path) -> Result<bool, CommandError> {
+pub(super) fn write_outputs(run: &PageRun, path: &Path) -> Result<bool, CommandError> {
     let cannot = |why: CommandError| why.with_context(format!("cannot update the lesson {}", path.to_text()));
     check_updatable(path)?;
     for (_, command, why) in in_doubt(run) {
@@ -69,7 +69,7 @@ pub(super) fn write_outputs(run: &PageRun, mask: &Mask, path: &Path) -> Result<b
     }
     if !run.page.origins.is_empty() {
         let script = super::mix_ups::read_script(path)?;
-        let (page, outputs) = with_outputs(run, mask, &script.text).map_err(cannot)?;
+        let (page, outputs) = with_outputs(run, &script.text).map_err(cannot)?;
         let edits = page::edits(&page, &outputs, &run.list_generated());
         return page_sources::write(&script.folder, &page.origins, &edits, &renamed(&page, run)).map_err(cannot);
     }
@@ -78,7 +78,7 @@ pub(super) fn write_outputs(run: &PageRun, mask: &Mask, path: &Path) -> Result<b
         .map_err(|_| cannot(CommandError::user("it is not text in UTF-8; save it as UTF-8")))?;
     // The file is not decoded, because it keeps its byte-order mark and its line ends.
     let (mark, body) = text.split_at(text.len() - text.trim_start_matches('\u{feff}').len());
-    let (page, outputs) = with_outputs(run, mask, body).map_err(cannot)?;
+    let (page, outputs) = with_outputs(run, body).map_err(cannot)?;
     let new = format!("{mark}{}", page::update(&page, &outputs, &run.list_generated()));
     if new == text {
         return Ok(false);
@@ -111,7 +111,7 @@ pub(super) fn check_updatable(path: &Path) -> Result<(), CommandError> {
 }
 
 /// A page with the names of its run, and the outputs that are to be written into it.
-fn with_outputs(run: &PageRun, mask: &Mask, text: &str) -> Result<(Page, Vec<(usize, String)>), CommandError> {
+fn with_outputs(run: &PageRun, text: &str) -> Result<(Page, Vec<(usize, String)>), CommandError> {
     let parsed = |text: &str| Page::parse(text).map_err(|_| CommandError::user("it has changed during the run"));
     let page = parsed(text)?;
     if !page.commands().map(|command| &command.text).eq(run.page.commands().map(|command| &command.text)) {
@@ -125,7 +125,7 @@ fn with_outputs(run: &PageRun, mask: &Mask, text: &str) -> Result<(Page, Vec<(us
         let of_block = command.shown.as_ref().map_or(1, |shown| shown.commands.max(1));
         run.has_whole_output(*number, command) && !unknown.iter().any(|at| (*at..at + of_block).contains(number))
     });
-    let outputs = ran.filter_map(|(number, _)| Some((number, mask.hide(&run.outcomes.get(&number)?.output))));
+    let outputs = ran.filter_map(|(number, _)| Some((number, run.outcomes.get(&number)?.output.clone())));
     Ok((page, outputs.collect()))
 }
 

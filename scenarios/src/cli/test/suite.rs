@@ -129,7 +129,7 @@ impl<'a> Suite<'a> {
 }
 
 fn write(change: &Change, outcome: &mut Outcome) {
-    match panics::contain(|| change.write(&outcome.path, &outcome.mask)) {
+    match panics::contain(|| change.write(&outcome.path)) {
         Ok(Ok(true)) => outcome.result = Ok(Verdict::Updated),
         // The page shows its failed commands already.
         Ok(Ok(false)) => outcome.failed_commands.clear(),

@@ -40,10 +40,10 @@ pub(super) enum Change {
 
 impl Change {
     /// Returns whether a file has changed.
-    pub fn write(&self, test: &Path, mask: &Mask) -> Result<bool, Failure> {
+    pub fn write(&self, test: &Path) -> Result<bool, Failure> {
         match self {
             Change::Snapshot { new, .. } => new.write(test).map(|()| true).map_err(Failure::error),
-            Change::Page(run) => Ok(write_outputs(run, mask, test)?),
+            Change::Page(run) => Ok(write_outputs(run, test)?),
         }
     }
 }
