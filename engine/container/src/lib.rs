@@ -36,7 +36,7 @@ pub use container_data::{Notice, NoticeKind};
 pub use filter::{Filtered, filter};
 pub use journal_entry::{FileWrite, JournalEntry};
 pub use node_view::{NodePort, NodeProcess, NodeView};
-pub use process_info::ProcessInfo;
+pub use process_info::{ProcessInfo, TypedWord};
 pub use runtime::container::{Container, Setup, Start};
 pub use runtime::neighbours::Neighbour;
 pub use runtime::notices::{Origin, ReportedNotice};

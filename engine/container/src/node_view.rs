@@ -52,6 +52,7 @@ impl NodeProcess {
             started,
             hostname: None,
             state: 'S',
+            typed_words: Vec::new(),
             descriptors: BTreeMap::new(),
         };
         NodeProcess { info, memory }

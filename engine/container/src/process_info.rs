@@ -24,7 +24,17 @@ pub struct ProcessInfo {
     pub hostname: Option<Arc<str>>,
     /// `R`, `S`, `T` or `Z`, as in `ps`.
     pub state: char,
+    /// How the commands that have led to this process were typed, the nearest one last. Empty without a journal.
+    pub typed_words: Vec<TypedWord>,
     pub(crate) descriptors: BTreeMap<Fd, Descriptor>,
+}
+
+/// An argument that a shell has made from a variable or from the output of a command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TypedWord {
+    /// `--token=$TOKEN`
+    pub typed: Arc<str>,
+    pub expanded: String,
 }
 
 #[derive(Clone, Copy, Debug)]

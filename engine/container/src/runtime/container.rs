@@ -172,6 +172,7 @@ impl Container {
             started: self.now,
             hostname: None,
             state: 'S',
+            typed_words: Vec::new(),
             descriptors: BTreeMap::new(),
         };
         self.files.processes.table.insert(pid, info);

@@ -1,5 +1,6 @@
 //! From the tree of `brush-parser` to that which is executed.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use brush_parser::ast::{self, SourceLocation};
@@ -116,6 +117,7 @@ impl Builder<'_> {
         let mut assignments = Vec::new();
         let mut arrays = Vec::new();
         let mut words = Vec::new();
+        let mut sources = Vec::new();
         for part in simple.prefix.iter().flat_map(|prefix| &prefix.0) {
             match part {
                 Part::IoRedirect(redirect) => redirects.push(self.redirect(redirect)?),
@@ -126,6 +128,7 @@ impl Builder<'_> {
         let name = simple.word_or_name.as_ref();
         if let Some(name) = name {
             self.words(&name.value, &mut words)?;
+            sources.extend(self.find_source(&name.value, &words, 0));
         }
         let declares = name.is_some_and(|name| {
             let names: &[&str] = match self.dialect {
@@ -143,14 +146,24 @@ impl Builder<'_> {
                     arrays.push(assignment);
                 }
                 Part::AssignmentWord(_, word) if declares => self.assigned(&word.value, &mut words)?,
-                Part::AssignmentWord(_, word) | Part::Word(word) => self.words(&word.value, &mut words)?,
+                Part::AssignmentWord(_, word) | Part::Word(word) => {
+                    let first = words.len();
+                    self.words(&word.value, &mut words)?;
+                    sources.extend(self.find_source(&word.value, &words, first));
+                }
                 Part::ProcessSubstitution(kind, commands) => {
                     words.extend([self.process(kind, commands)?, Op::EndWord]);
                 }
             }
         }
-        let kind = Kind::Simple(Simple { assignments, words: words.into(), arrays });
+        let kind = Kind::Simple(Simple { assignments, words: words.into(), arrays, sources });
         Ok(Command { line: self.line, kind, redirects })
+    }
+
+    /// An entry of [`Simple::sources`] for the word whose steps begin at `first`.
+    fn find_source(&self, word: &str, ops: &[Op], first: usize) -> Option<(Range<usize>, Arc<str>)> {
+        let reads = |op: &Op| matches!(op, Op::Value(..) | Op::Unless { .. } | Op::Command { .. } | Op::Close(_));
+        ops[first..].iter().any(reads).then(|| (first..ops.len(), self.scanned.source(word).into()))
     }
 
     fn process(&self, kind: &ast::ProcessSubstitutionKind, commands: &ast::SubshellCommand) -> Built<Op> {

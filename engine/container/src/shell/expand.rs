@@ -33,6 +33,8 @@ pub(super) struct Expansion {
     at: usize,
     goal: Goal,
     words: Vec<String>,
+    /// For each of them, the step that has ended it.
+    steps: Vec<usize>,
     /// Their memory. [bytes]
     finished: usize,
     /// The word that has begun.
@@ -67,10 +69,19 @@ const SMALL: usize = 64 << 10;
 
 impl Expansion {
     pub fn new(ops: Ops, goal: Goal) -> Self {
-        let words = Vec::new();
-        let open = Vec::new();
-        let subscript = String::new();
-        Expansion { ops, at: 0, goal, words, finished: 0, word: None, gap: Gap::Hard, open, subscript, reading: None }
+        Expansion {
+            ops,
+            at: 0,
+            goal,
+            words: Vec::new(),
+            steps: Vec::new(),
+            finished: 0,
+            word: None,
+            gap: Gap::Hard,
+            open: Vec::new(),
+            subscript: String::new(),
+            reading: None,
+        }
     }
 
     /// Runs until the end, or until a command has to be waited for. The words are then in [`State::fields`].
@@ -96,6 +107,7 @@ impl Expansion {
             self.words.push(if self.goal == Goal::Text { plain(&text) } else { text });
         }
         state.fields = std::mem::take(&mut self.words);
+        state.field_steps = std::mem::take(&mut self.steps);
         Ok(None)
     }
 
@@ -121,6 +133,7 @@ impl Expansion {
     fn add(&mut self, word: String) {
         self.finished += ELEMENT + word.len();
         self.words.push(word);
+        self.steps.push(self.at - 1);
     }
 
     /// The values of a parameter; copying them counts as work.

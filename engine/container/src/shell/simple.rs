@@ -16,7 +16,7 @@ use super::{Dialect, Shell, builtins, pattern};
 use crate::budget::ELEMENT;
 use crate::budget::memory::Held;
 use crate::files::FileKind;
-use crate::{Errno, Spawn, System, Wait};
+use crate::{Errno, Spawn, System, TypedWord, Wait};
 
 /// A simple command that does not run yet.
 #[derive(Clone, Debug)]
@@ -24,6 +24,7 @@ pub(super) struct Pending {
     command: Arc<Command>,
     phase: Phase,
     argv: Vec<String>,
+    typed_words: Vec<TypedWord>,
     saved: Vec<Saved>,
     /// Variables that are set for this command only, as they were.
     scope: Vec<(Arc<str>, Option<Variable>)>,
@@ -45,7 +46,7 @@ impl Pending {
         let argv = Vec::new();
         let saved = Vec::new();
         let scope = Vec::new();
-        Pending { command, phase: Phase::None, argv, saved, scope, trace: String::new() }
+        Pending { command, phase: Phase::None, argv, typed_words: Vec::new(), saved, scope, trace: String::new() }
     }
 
     /// [bytes]
@@ -70,6 +71,9 @@ impl Shell {
             }
             Phase::Words => {
                 pending.argv = std::mem::take(&mut self.state.fields);
+                if system.has_journal() {
+                    pending.typed_words = list_typed_words(simple, &pending.argv, &self.state.field_steps);
+                }
                 0
             }
             Phase::Redirect(n) => {
@@ -181,7 +185,7 @@ impl Shell {
     }
 
     fn execute(&mut self, pending: Pending, simple: &Simple, system: &mut System<'_>) {
-        let Pending { mut argv, mut saved, scope, trace, .. } = pending;
+        let Pending { mut argv, typed_words, mut saved, scope, trace, .. } = pending;
         // From here on, `$?` is no longer the exit code of the previous typed command.
         system.note_assignment("?", false);
         if self.state.options.trace {
@@ -206,12 +210,14 @@ impl Shell {
         }
         for array in simple.arrays.iter().rev() {
             // `declare -a x=(…)`: the assignment follows the declaration.
-            let assignment = Simple { assignments: vec![array.clone()], words: Arc::from([]), arrays: Vec::new() };
+            let assignments = vec![array.clone()];
+            let assignment = Simple { assignments, words: Arc::from([]), arrays: Vec::new(), sources: Vec::new() };
             let kind = Kind::Simple(assignment);
             let command = Command { line: self.state.line, kind, redirects: Vec::new() };
             self.frames.push(Frame::Simple(Box::new(Pending::new(Arc::new(command)))));
         }
         self.expand_alias(&mut argv);
+        self.state.typed_words = typed_words;
         self.run_command(argv, true, system);
     }
 
@@ -260,11 +266,17 @@ impl Shell {
         let env = self.state.variables.environment();
         let name = argv[0].clone();
         loop {
+            // The program inherits these, and so does a program that it starts in turn, as `sudo` does.
+            let inherited = system.info().typed_words.len();
+            system.info_mut().typed_words.extend_from_slice(&self.state.typed_words);
             let started = if self.is_last() {
                 system.exec(&argv, env.clone()).map(|()| None)
             } else {
                 system.spawn(Spawn { argv: argv.clone(), env: Some(env.clone()), streams: Vec::new() }).map(Some)
             };
+            if !matches!(started, Ok(None)) {
+                system.info_mut().typed_words.truncate(inherited);
+            }
             match started {
                 Ok(Some(pid)) => {
                     return self.frames.push(Frame::Await(Await::new(
@@ -338,6 +350,18 @@ impl State {
             _ => "0".into(),
         }
     }
+}
+
+/// `steps` has for each argument the step of the expansion that has ended it.
+fn list_typed_words(simple: &Simple, argv: &[String], steps: &[usize]) -> Vec<TypedWord> {
+    let mut words = Vec::new();
+    for (expanded, step) in argv.iter().zip(steps) {
+        let place = simple.sources.partition_point(|(ops, _)| ops.end <= *step);
+        if let Some((_, typed)) = simple.sources.get(place).filter(|(ops, _)| ops.contains(step)) {
+            words.push(TypedWord { typed: typed.clone(), expanded: expanded.clone() });
+        }
+    }
+    words
 }
 
 /// A word as `set -x` prints it.

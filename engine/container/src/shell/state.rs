@@ -8,7 +8,7 @@ use super::jobs::Job;
 use super::syntax::Command;
 use super::variables::Variables;
 use crate::budget::Gauge;
-use crate::{Fd, Pid, Signal, System};
+use crate::{Fd, Pid, Signal, System, TypedWord};
 
 #[derive(Clone, Debug)]
 pub(super) struct State {
@@ -53,6 +53,10 @@ pub(super) struct State {
     pub file: bool,
     /// The words of the latest expansion.
     pub fields: Vec<String>,
+    /// For each of them, the step of the expansion that has ended it.
+    pub field_steps: Vec<usize>,
+    /// How the command that runs was typed.
+    pub typed_words: Vec<TypedWord>,
     /// Descriptors of `<(…)`, open until the command ends.
     pub opened: Vec<Fd>,
     /// The connection that a redirection is opening.
@@ -129,6 +133,8 @@ impl Default for State {
             asked: String::new(),
             file: false,
             fields: Vec::new(),
+            field_steps: Vec::new(),
+            typed_words: Vec::new(),
             opened: Vec::new(),
             dialled: None,
             option: 1,

@@ -1,5 +1,6 @@
 //! A script as it is executed: commands that the state of a shell refers to, and words as steps of their expansion.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 /// Commands in sequence; shared by all shells that run them.
@@ -89,6 +90,8 @@ pub struct Simple {
     pub words: Ops,
     /// Arrays in the arguments of `declare` and the like.
     pub arrays: Vec<Assignment>,
+    /// The source of each word that reads a variable or the output of a command, with its steps in `words`.
+    pub sources: Vec<(Range<usize>, Arc<str>)>,
 }
 
 #[derive(Clone, Debug)]
