@@ -1,7 +1,6 @@
 //! What keeps the containers of a pod from running or from being ready.
 
 use references::{Field, Manifest};
-use serde_json::Value;
 
 use super::{Walk, pods, requests};
 use crate::evidence::Printer;
@@ -23,6 +22,8 @@ struct Container<'a> {
     walk: &'a Walk<'a>,
     pod: Manifest<'a>,
     spec: Field<'a>,
+    /// `spec.containers[0]`
+    path: String,
     status: Field<'a>,
     /// An init container that is no sidecar.
     must_finish: bool,
@@ -61,7 +62,11 @@ pub(super) fn explain_containers(walk: &Walk<'_>, pod: Manifest<'_>) -> Option<L
             continue;
         };
         let must_finish = place < inits && spec.get("restartPolicy").text() != "Always";
-        let Some(link) = (Container { walk, pod, spec, status, must_finish }).explain() else { continue };
+        let path = match place.checked_sub(inits) {
+            Some(place) => format!("spec.containers[{place}]"),
+            None => format!("spec.initContainers[{place}]"),
+        };
+        let Some(link) = (Container { walk, pod, spec, path, status, must_finish }).explain() else { continue };
         joined = Some(match joined {
             Some(first) => Link {
                 has_own_cause: first.next.is_empty() || link.next.is_empty(),
@@ -182,14 +187,29 @@ impl Container<'_> {
         Link::new(self.pod.id(), problem, state, format!("{start}: {} {deed}", self.name_with_role())).with_next(next)
     }
 
+    /// A command may have a password, and others read these words in reports. So they name only its place.
     fn describe_command(&self) -> String {
-        let words = self.spec.get("command").items().chain(self.spec.get("args").items());
-        match Vec::from_iter(words.map(|word| word.0.clone())) {
-            words if words.is_empty() => {
+        let has_words = |field: &&str| self.spec.get(field).items().next().is_some();
+        match Vec::from_iter(["command", "args"].into_iter().filter(has_words)).join(" and ") {
+            fields if fields.is_empty() => {
                 format!("; it has no command, and its image is {}", self.spec.get("image").text())
             }
-            words => format!("; its command is {}", write_value(Field(&Value::Array(words)))),
+            fields => format!("; its command is in {}.{fields}", self.path),
         }
+    }
+
+    /// A probe or a hook. The same holds for its command and its headers.
+    fn write_handler(&self, path: &str) -> String {
+        let mut handler = self.spec.get(path).0.clone();
+        for field in ["/exec/command", "/httpGet/httpHeaders"] {
+            if let Some(value) = handler.pointer_mut(field) {
+                *value = "…".into();
+            }
+        }
+        if let Some(fields) = handler.as_object_mut() {
+            fields.retain(|name, value| !PROBE_DEFAULTS.iter().any(|usual| usual.0 == name && *value == usual.1));
+        }
+        write_value(Field(&handler))
     }
 
     /// The probe or hook for which the kubelet has ended the container. The status shows only the exit.
@@ -208,11 +228,10 @@ impl Container<'_> {
             {
                 return Some(self.describe_probe(if rest.starts_with("startup") { "Startup" } else { "Liveness" }));
             }
-            let hook = self.spec.get("lifecycle.postStart");
-            if event.reason == "FailedPostStartHook" && hook.is_set() {
+            if event.reason == "FailedPostStartHook" && self.spec.get("lifecycle.postStart").is_set() {
                 let output =
                     self.find_last_line(Printer::Command).map(|line| format!(": “{line}”")).unwrap_or_default();
-                return Some(format!("fails its postStart hook {}{output}", write_value(hook)));
+                return Some(format!("fails its postStart hook {}{output}", self.write_handler("lifecycle.postStart")));
             }
         }
         None
@@ -241,18 +260,14 @@ impl Container<'_> {
 
     fn describe_probe(&self, probe: &str) -> String {
         let key = format!("{}Probe", probe.to_lowercase());
-        let mut fields = self.find_probe(probe).0.clone();
-        if let Some(fields) = fields.as_object_mut() {
-            fields.retain(|name, value| !PROBE_DEFAULTS.iter().any(|usual| usual.0 == name && *value == usual.1));
-        }
-        let settings = format!("{key} {}", write_value(Field(&fields)));
+        let settings = format!("{key} {}", self.write_handler(&key));
 
         let start = format!("{probe} probe ");
         let events = self.walk.list_events(self.pod);
         let failure = events.iter().rfind(|event| event.reason == "Unhealthy" && event.message.starts_with(&start));
         let Some(failure) = failure else { return format!("has not passed its {settings}") };
-        // Never quote the Event of an `exec` probe: it has the whole output, which may be a Secret. Quote other Events
-        // only if no other container may be meant, because an Event does not name its container.
+        // The Event of an `exec` probe has the whole output, of which the last line is enough. Quote other Events only
+        // if no other container may be meant, because an Event does not name its container.
         let result = if self.find_probe(probe).get("exec").is_set() {
             self.find_last_line(Printer::Command).map(|line| format!("“{line}”"))
         } else if self.count_rivals(&key) == 0 {
