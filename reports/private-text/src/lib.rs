@@ -4,6 +4,7 @@
 //! The resulting [`Mask`] finds them again in a file, however its format has escaped, encoded or shortened them.
 
 mod escapes;
+mod fields;
 mod mask;
 mod origins;
 mod spellings;

@@ -15,6 +15,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::escapes::Unescaped;
+use crate::fields::{is_free_field, is_measure};
 use crate::spellings::{SHORTEST, Spellings, list_spellings};
 
 /// What replaces a value.
@@ -95,6 +96,13 @@ impl Mask {
         })
     }
 
+    /// Hides the distinctive values in all strings of a Kubernetes object, and the other ones in its free fields.
+    pub fn hide_in_object(&self, object: &mut Value) {
+        if !self.is_empty() {
+            self.hide_in_field("", object, false);
+        }
+    }
+
     pub fn union<'a>(masks: impl IntoIterator<Item = &'a Mask>) -> Mask {
         let mut all = Patterns::default();
         for patterns in masks.into_iter().filter_map(|mask| mask.0.as_deref()) {
@@ -105,6 +113,20 @@ impl Mask {
 
     pub(crate) fn new(patterns: Patterns) -> Mask {
         Mask((patterns != Patterns::default()).then(|| Arc::new(patterns)))
+    }
+
+    fn hide_in_field(&self, name: &str, value: &mut Value, is_free: bool) {
+        match value {
+            Value::String(text) if is_free && !is_measure(text) => *text = self.hide(text),
+            Value::String(text) => *text = self.hide_in_file(text).into_owned(),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.hide_in_field(name, item, is_free)),
+            Value::Object(fields) => {
+                for (key, field) in fields {
+                    self.hide_in_field(key, field, is_free || is_free_field(name, key));
+                }
+            }
+            _ => {}
+        }
     }
 
     fn replace<'a>(&self, text: &'a str, find: Search) -> Cow<'a, str> {

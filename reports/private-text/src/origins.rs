@@ -4,15 +4,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use objects::quantity::Quantity;
 use serde_json::Value;
 
+use crate::fields::{is_free_field, is_measure};
 use crate::mask::{Mask, Patterns, is_distinctive, is_whole_word, list_encodings};
 
-/// The fields in which users may write anything. All others hold names, labels, images, paths and Kubernetes' words.
-const FREE_FIELDS: [&str; 6] = ["annotations", "args", "binaryData", "command", "data", "stringData"];
-/// The lists whose items have such a field `value`.
-const WITH_FREE_VALUES: [&str; 2] = ["env", "httpHeaders"];
 /// The types of Secrets whose values the simulated cluster makes up.
 const TOKEN_TYPES: [&str; 2] = ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token"];
 
@@ -102,20 +98,17 @@ impl Origins {
         self.published.extend(other.published.iter().cloned());
     }
 
+    /// If this is false, adding the objects of a cluster without their Secrets cannot make it true.
+    pub fn has_private_text(&self) -> bool {
+        let mut texts = self.list_private(&self.settings).chain(self.list_private(&self.fields));
+        self.list_private_secrets().next().is_some() || texts.next().is_some()
+    }
+
     /// [`Mask::NONE`] if nothing is private.
     pub fn make_mask(&self) -> Mask {
-        let mut private = Vec::new();
-        for secret in &self.secrets {
-            let is_name = self.names.contains(String::from_utf8_lossy(secret).trim());
-            if !is_name && !self.is_published(secret) {
-                private.extend(list_encodings(secret));
-            }
-        }
-        for setting in self.settings.difference(&self.ordinary).filter(|it| !self.is_published(it.as_bytes())) {
-            private.extend(list_encodings(setting.as_bytes()));
-        }
-        for field in self.fields.difference(&self.ordinary).filter(|it| !self.is_published(it.as_bytes())) {
-            private.push(field.clone().into_bytes());
+        let mut private = Vec::from_iter(self.list_private(&self.fields).map(<[u8]>::to_vec));
+        for value in self.list_private_secrets().chain(self.list_private(&self.settings)) {
+            private.extend(list_encodings(value));
         }
         if private.is_empty() {
             return Mask::NONE;
@@ -133,6 +126,15 @@ impl Origins {
             patterns.add_whole(text);
         }
         Mask::new(patterns)
+    }
+
+    fn list_private_secrets(&self) -> impl Iterator<Item = &[u8]> {
+        let is_name = |secret: &[u8]| self.names.contains(String::from_utf8_lossy(secret).trim());
+        self.secrets.iter().map(Vec::as_slice).filter(move |secret| !is_name(secret) && !self.is_published(secret))
+    }
+
+    fn list_private<'a>(&'a self, texts: &'a BTreeSet<String>) -> impl Iterator<Item = &'a [u8]> {
+        texts.difference(&self.ordinary).map(String::as_bytes).filter(|text| !self.is_published(text))
     }
 
     /// Whether a published text has the value as a whole word, plain or in base64.
@@ -165,8 +167,7 @@ impl Origins {
     }
 
     fn read_field(&mut self, mut field: Field<'_>, value: &Value) {
-        field.is_free |=
-            FREE_FIELDS.contains(&field.key) || field.key == "value" && WITH_FREE_VALUES.contains(&field.parent);
+        field.is_free |= is_free_field(field.parent, field.key);
         note(&mut self.ordinary, field.key);
         match value {
             Value::Array(items) => items.iter().for_each(|item| self.read_field(field, item)),
@@ -241,14 +242,6 @@ fn note(texts: &mut BTreeSet<String>, text: &str) {
     if !texts.contains(text) {
         texts.insert(text.to_owned());
     }
-}
-
-/// Whether a text is empty, a switch, a number, a quantity, a duration or a time.
-fn is_measure(text: &str) -> bool {
-    matches!(text, "" | "true" | "false")
-        || Quantity::parse(text).is_ok()
-        || go::time::parse_duration(text).is_ok()
-        || objects::calendar::parse_rfc3339(text).is_ok()
 }
 
 /// What follows the key in a line, without quotes and comment. A line without a key is a value as a whole.

@@ -96,6 +96,15 @@ fn the_free_fields_of_an_ignored_object_are_private() {
 }
 
 #[test]
+fn a_weak_value_is_hidden_only_in_the_free_fields_of_an_object() {
+    let mut object =
+        json!({ "a": "tulip", "env": [{ "name": "tulip", "value": "tulip" }], "args": ["-p", "tulip", "80"] });
+    make_mask(&["tulip", "80"]).hide_in_object(&mut object);
+    let env = json!([{ "name": "tulip", "value": "(hidden)" }]);
+    assert_eq!(object, json!({ "a": "tulip", "env": env, "args": ["-p", "(hidden)", "80"] }));
+}
+
+#[test]
 fn ordinary_and_published_settings_are_public() {
     let mut origins = Origins::new();
     origins.add_object(&make_pod());

@@ -1,4 +1,4 @@
-//! How figures name a command. They are published, so they leave out the words that may be the value of a Secret.
+//! How figures name a command. A label has room for its action and its subject, but not for flags and their values.
 
 use protocol::command::{Command, Effect};
 
@@ -33,7 +33,7 @@ fn list_plain_words(command: &Command) -> impl Iterator<Item = &str> {
     })
 }
 
-/// `kubectl create secret`. Flags, further operands and the input may have the value of a Secret.
+/// `kubectl create secret`. Flags, further operands and the input are left out.
 pub(crate) fn shorten_command(line: &str, command: &Command) -> String {
     if command.effect == Effect::Unknown {
         return Vec::from_iter(line.split_whitespace().take(3).take_while(|word| !word.starts_with('-'))).join(" ");
@@ -43,18 +43,4 @@ pub(crate) fn shorten_command(line: &str, command: &Command) -> String {
     let operand = command.operands.first().map(String::as_str).filter(is_name).filter(|_| !command.has_unknown_flag);
     let name = format!("{} {}", command.program, command.name());
     Vec::from_iter(name.split_whitespace().chain(operand).take(3)).join(" ")
-}
-
-/// A reader of a chain of steps needs flags such as `--replicas=5`, so only a command that may fill a Secret is cut.
-///
-/// The requests of a command cannot decide that, because a mistyped command sends none.
-pub(crate) fn hide_secret_values(line: &str, command: &Command) -> String {
-    // A call such as `operator: update pods web` has no values. Any other real program may take some, as helm does.
-    let names_its_objects = command.is_call || line.starts_with("kubectl ") || line.starts_with("etcdctl ");
-    let patches_a_file = command.verb == "patch" && (command.has("filename") || command.has("kustomize"));
-    let has_unknown_verb = command.effect == Effect::Unknown && !command.verb.is_empty();
-    if !names_its_objects || patches_a_file || has_unknown_verb || line.to_lowercase().contains("secret") {
-        return shorten_command(line, command);
-    }
-    line.to_owned()
 }

@@ -3,7 +3,7 @@
 //! * [`drawing`] – the default chart and the summary of a run, and the figures that an author describes.
 //! * [`from_trace`] – reads the records: a lane for each component, the states of pods, and a partial account.
 //! * [`pictures`] – the kinds of chart that a user can name: which rows each of them has.
-//! * `command_names` – what figures call a command, without the values of Secrets.
+//! * `command_names` – what figures call a command.
 //! * [`cascade`] – the steps from a command to a ready pod, as a sequence diagram.
 //! * `object_graph` – objects and their references, as a graph.
 //! * [`architecture`] – the components of a cluster, and the messages between them, step by step.

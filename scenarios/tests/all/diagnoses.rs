@@ -22,7 +22,8 @@ fn each_broken_set_up_gets_its_chain() {
         let (heading, script) = case.split_once('\n').unwrap();
         let (_, question) = heading.split_once(": ").unwrap();
         folder.write("x.rhai", &format!("{start}{script}\nrun_for(\"2m\");"));
-        let run = folder.run("run -q x.rhai --format trace").ends(0);
+        let private = if script.contains("setting(") { " --set private=correct-horse" } else { "" };
+        let run = folder.run(&format!("run -q x.rhai --format trace{private}")).ends(0);
         let (happened, suggested) = read_summary(&run.stdout);
         if let Some(suggested) = suggested {
             folder.run(suggested).ends(0);

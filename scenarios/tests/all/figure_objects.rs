@@ -24,9 +24,13 @@ run_for("20s");
 "#;
 
 pub fn play(name: &str, script: &str) -> Folder {
+    play_with(name, script, "")
+}
+
+pub fn play_with(name: &str, script: &str, flags: &str) -> Folder {
     let folder = Folder::new(&format!("figure-{name}"));
     folder.write("x.rhai", script);
-    folder.run("run x.rhai --format trace,csv --out run").ends(0);
+    folder.run(format!("run x.rhai --format trace,csv --out run {flags}").trim_end()).ends(0);
     folder
 }
 
@@ -82,10 +86,11 @@ fn no_kind_draws_the_value_of_a_secret() {
 
 #[test]
 fn no_chain_of_steps_draws_the_value_of_a_secret() {
-    let script = r#"cluster(); kubectl("create secret generic one --from-literal=password=swordfish");
-        kubectl("create secret generic two"); kubectl(`patch secret two -p '{"stringData":{"password":"swordfish"}}'`);
-        kubectl("create secret generic one --from-literal=password=swordfish"); run_for("2s");"#;
-    let folder = play("secret-steps", script);
+    let script = r#"cluster(); let password = setting("password", "");
+        kubectl(`create secret generic one --from-literal=password=${password}`); kubectl("create secret generic two");
+        kubectl(`patch secret two -p '{"stringData":{"password":"${password}"}}'`);
+        kubectl(`create secret generic one --from-literal=password=${password}`); run_for("2s");"#;
+    let folder = play_with("secret-steps", script, "--set password=swordfish");
     for kind in ["architecture", "cascade", "waterfall", "sequence"] {
         for name in ["one", "two"] {
             folder.run(&format!("chart --run run --kind {kind} --of secret/{name} -o f.svg")).ends(0);
@@ -97,19 +102,23 @@ fn no_chain_of_steps_draws_the_value_of_a_secret() {
 }
 
 #[test]
-fn a_patch_of_the_objects_in_a_file_is_drawn_without_its_values() {
-    let script = r#"cluster(); shell("kubectl create secret generic two --dry-run=client -o yaml > two.yaml");
-        shell("kubectl apply -f two.yaml"); kubectl("create deployment web --image=nginx --replicas=2");
-        shell(`kubectl patch -f two.yaml --typ merge -p '{"stringData":{"password":"swordfish"}}'`);
-        shell(`kubectl patch --filename=two.yaml -p '{"stringData":{"password":"swordfish"}}'`); run_for("2s");"#;
-    let folder = play("patched-file", script);
-    for kind in ["architecture", "cascade", "waterfall", "sequence"] {
-        folder.run(&format!("chart --run run --kind {kind} --of secret/two -o f.svg")).ends(0);
-        assert!(!folder.read("f.svg").contains("swordfish"), "{kind}");
+fn a_command_is_recorded_as_it_was_typed() {
+    let script = r#"cluster(); shell(`
+        PASSWORD=sword$(echo fish) NAME=web COUNT=2 DRY="--dry-run=client -o yaml" FLAGS="--env=A=$PASSWORD"
+        kubectl create deployment $NAME --image=nginx --replicas=$COUNT
+        kubectl create secret generic db "--from-literal=password=$PASSWORD" $DRY
+        timeout 5 kubectl set env deployment/$NAME PASSWORD="$PASSWORD"
+        k() { kubectl "$@"; }; k run client --image=redis $FLAGS -- -a $(echo $PASSWORD) | cat
+        kubectl annotate deployment $NAME note=typed`);"#;
+    let mut lines = Vec::new();
+    for line in play("typed", script).read("run/trace.jsonl").lines() {
+        let record: serde_json::Value = serde_json::from_str(line).unwrap();
+        if record["what"] == "command" {
+            assert!(!line.contains("swordfish"), "{line}");
+            lines.push(record["line"].as_str().unwrap().to_owned());
+        }
     }
-    let notes = folder.run("chart --run run --kind architecture --of secret/two --frames -o f/s.svg").ends(0);
-    assert!(!notes.says("You type: kubectl patch\n").stdout.contains("swordfish"));
-    folder.run("chart --run run --kind architecture --frames -o f/s.svg").ends(0).says("--replicas=2");
+    insta::assert_snapshot!(lines.join("\n"), @"");
 }
 
 #[test]

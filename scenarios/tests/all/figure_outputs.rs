@@ -1,6 +1,6 @@
 //! The row with the output of a repeated command.
 
-use crate::figure_objects::{draw, play, try_drawing};
+use crate::figure_objects::{draw, play, play_with, try_drawing};
 use crate::figure_rows::assert_has;
 use crate::folder::Folder;
 
@@ -16,10 +16,15 @@ notes = [{ at = "output of colour: green", text = "the pod reads it" }]
 "#;
 
 fn play_with_pod(name: &str, rest: &str) -> Folder {
+    play(name, &add_pod(rest))
+}
+
+fn add_pod(rest: &str) -> String {
     let start = r#"cluster(#{ nodes: 1 });
 kubectl("create configmap look --from-literal=colour=blue");
-kubectl("create secret generic key --from-literal=password=swordfish");"#;
-    play(name, &format!("{start}\napply(`{POD}`);\nwait(\"pod/web\", \"Ready\");\nmark(\"go\");\n{rest}"))
+let password = setting("password", "none");
+kubectl(`create secret generic key --from-literal=password=${password}`);"#;
+    format!("{start}\napply(`{POD}`);\nwait(\"pod/web\", \"Ready\");\nmark(\"go\");\n{rest}")
 }
 
 #[test]
@@ -76,16 +81,16 @@ sleep 5
 
 #[test]
 fn the_values_of_secrets_are_hidden() {
-    let folder = play_with_pod(
-        "outputs-secret",
-        r#"kubectl(`patch secret key -p '{"stringData":{"password":"hunter2"}}'`);
+    let script = add_pod(
+        r#"kubectl(`patch secret key -p '{"stringData":{"password":"${setting("new", "")}"}}'`);
 for i in 0..5 {
     kubectl("exec web -- cat /key/password");
     kubectl("get secret key -o jsonpath={.data.password}");
-    kubectl("exec web -- echo swordfish");
+    kubectl(`exec web -- echo ${password}`);
     run_for("25s");
 }"#,
     );
+    let folder = play_with("outputs-secret", &script, "--set password=swordfish --set new=hunter2");
     let svg = draw(&folder, "rows = ['output of password', 'output of echo']");
     assert_has(&svg, &["|(hidden 1)|", "|(hidden 2)|", "|kubectl exec web -- echo (hidden)|"]);
     for file in ["f.svg", "run/account.json"] {

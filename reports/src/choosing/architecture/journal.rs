@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use private_text::Mask;
 use protocol::setup::Setup;
 
 use super::cluster::{Cluster, Roster, Update};
@@ -32,6 +33,15 @@ impl Journal {
     pub(super) fn list_names(&self) -> impl Iterator<Item = String> {
         let objects = self.steps.iter().filter_map(|step| Some(&step.object.as_ref()?.1.name));
         objects.chain(&self.roster.nodes).map(ToString::to_string)
+    }
+
+    /// Hides private text where a sentence would shorten it.
+    pub(crate) fn hide(&mut self, mask: &Mask) {
+        for step in &mut self.steps {
+            if let Act::Command { line, .. } | Act::Fails { line, .. } = &mut step.act {
+                *line = mask.hide(line).into();
+            }
+        }
     }
 
     /// An empty journal that keeps at most so many steps.

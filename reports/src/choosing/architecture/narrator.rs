@@ -148,8 +148,8 @@ impl Reading<'_> {
                 self.show(Act::Command { by, line: line.clone(), command: command.clone() }, None)
             }
             What::Exited { code } => {
-                if let Some(Act::Command { line, command, .. }) = self.before().map(|before| before.step.act.clone()) {
-                    self.show(Act::Fails { by, line, command, code: *code }, None);
+                if let Some(Act::Command { line, .. }) = self.before().map(|before| before.step.act.clone()) {
+                    self.show(Act::Fails { by, line, code: *code }, None);
                 }
                 0
             }

@@ -38,7 +38,6 @@ pub(super) enum Act {
     Fails {
         by: Agent,
         line: Arc<str>,
-        command: Arc<Command>,
         code: i32,
     },
     /// `effect` is added when the write is stored.

@@ -10,7 +10,6 @@ use protocol::trace::note::{PodStep, TrafficStep, WebhookCall};
 
 use super::cluster::{Roster, Trouble, Update};
 use super::step::{Act, Effect, Step};
-use crate::choosing::command_names::hide_secret_values;
 use crate::duration::short;
 use crate::painting::font::one_line;
 use crate::painting::meanings::PodState;
@@ -26,12 +25,8 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
     let object = step.object.as_ref().map_or_else(|| "the cluster".to_owned(), |of| object(of, creates));
     let name = |agent: Agent| name(agent, roster);
     let text = match &step.act {
-        Act::Command { by, line, command } => {
-            return announce(*by, command.is_call, &hide_secret_values(line, command));
-        }
-        Act::Fails { line, command, code, .. } => {
-            return format!("The command ends with exit code {code}: {}", quoted(&hide_secret_values(line, command)));
-        }
+        Act::Command { by, line, command } => return announce(*by, command.is_call, line),
+        Act::Fails { line, code, .. } => return format!("The command ends with exit code {code}: {}", quoted(line)),
         Act::Request { from, verb, subresource, effect } => {
             format!("{} {}", name(*from), request(*from, *verb, *subresource, effect.as_ref(), &object))
         }

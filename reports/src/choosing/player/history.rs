@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexMap;
 use kernel::sort::SharedSort;
+use private_text::Mask;
 
 pub use super::known::Known;
 
@@ -67,6 +68,8 @@ pub struct History {
     pub(super) drops: u64,
     /// The steps of the picture of the architecture, if the page has one.
     pub(super) journal: Option<Journal>,
+    /// Applied to all texts when they are packed.
+    pub(super) mask: Mask,
 }
 
 /// The head of a table of objects.
@@ -148,6 +151,19 @@ impl History {
     /// The steps of the picture of the architecture. Without them, the page has no such picture.
     pub fn journal(&mut self) -> &mut Option<Journal> {
         &mut self.journal
+    }
+
+    /// Hides private text in the page. The steps so far are free text.
+    pub fn hide(&mut self, mask: &Mask) {
+        if mask.is_empty() {
+            return;
+        }
+        for step in &mut self.steps {
+            let shown = mask.hide(self.texts.get(step.text));
+            step.text = self.texts.number(&shown);
+        }
+        self.journal.iter_mut().for_each(|journal| journal.hide(mask));
+        self.mask = mask.clone();
     }
 
     /// The number of a text. It is valid until the next call that records something with other texts.

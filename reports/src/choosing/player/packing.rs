@@ -34,11 +34,10 @@ pub(super) fn pack_rest(history: &History, known: &Known, zero: i64, end: u64) -
         "tables": head.tables, "tracks": head.tracks});
     head["film"] = film.unwrap_or_default();
     let mut whole = Bytes::default();
-    whole.text(&head.to_string());
-    whole.numbers(texts.iter().map(|text| history.words(*text).encode_utf16().count() as u64));
-    let mut all = String::new();
-    texts.iter().for_each(|text| all.push_str(history.words(*text)));
-    whole.text(&all);
+    whole.text(&history.mask.hide_in_file(&head.to_string()));
+    let texts = Vec::from_iter(texts.iter().map(|text| history.mask.hide_in_file(history.words(*text))));
+    whole.numbers(texts.iter().map(|text| text.encode_utf16().count() as u64));
+    whole.text(&texts.concat());
     whole.0.extend(body.0);
     compress(&whole.0)
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use etcd::EtcdNote;
-use protocol::command::Command;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
 use protocol::trace::note::{Change, ContainerNote, ContainerStep, Passing};
@@ -13,7 +12,7 @@ use super::log::Limit;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Action {
-    Command(Arc<str>, Arc<Command>),
+    Command(Arc<str>),
     Fault(Arc<str>),
     FaultEnds(Arc<str>),
     Mark(Arc<str>),
@@ -117,10 +116,6 @@ pub(super) enum Action {
 }
 
 impl Action {
-    pub fn command(&self) -> Option<Arc<Command>> {
-        if let Action::Command(_, command) = self { Some(command.clone()) } else { None }
-    }
-
     /// The container that it is about.
     pub fn container(&self) -> Option<&str> {
         match self {

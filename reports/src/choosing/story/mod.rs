@@ -58,12 +58,9 @@ pub use states::State;
 pub use text::text;
 pub use waterfall::scene;
 
-use std::sync::Arc;
-
 use etcd::EtcdNote;
 use objects::Kind;
 use protocol::client::Agent;
-use protocol::command::Command;
 use serde::Serialize;
 
 use self::action::Action;
@@ -71,7 +68,6 @@ use self::arrivals::{Arrival, Arrivals, Asked};
 use self::components::Component;
 use self::incidents::Incident;
 use self::steps::{Span, WAIT};
-use crate::choosing::command_names::hide_secret_values;
 use crate::choosing::drawing::{Trouble, TroubleState};
 use crate::layout::timeline::SpanKind;
 use crate::reading::history::wanted::{WantedState, has_rollouts};
@@ -151,9 +147,6 @@ pub struct Step {
     /// When the single objects of a step for several ones were worked on; empty for others.
     #[serde(skip)]
     pub parts: Vec<Part>,
-    /// Set if the text is a command line.
-    #[serde(skip)]
-    pub command: Option<Arc<Command>>,
 }
 
 /// Work on one of several objects.
@@ -182,7 +175,6 @@ impl Step {
             arrow: Arrow::Own,
             kind: SpanKind::Waiting,
             parts: Vec::new(),
-            command: None,
         }
     }
 }
@@ -328,17 +320,12 @@ impl Story {
         }
     }
 
-    /// A copy of the story for a picture. It hides the values of Secrets, and says `the pod` instead of the pod's name,
-    /// which is in the picture's title.
+    /// A copy of the story for a picture. It says `the pod` instead of the pod's name, which is in the picture's title.
     pub(crate) fn unnamed(&self) -> Story {
         let kind = self.object.split(' ').next().unwrap_or_default().to_lowercase();
         let belongs = |next: char| next.is_ascii_alphanumeric() || matches!(next, '-' | '.');
         let mut story = self.clone();
         for step in &mut story.steps {
-            // Only command lines can contain a Secret; a client's other steps are sentences.
-            if let Some(command) = &step.command {
-                step.text = hide_secret_values(&step.text, command);
-            }
             let whole = step.text.split_once(&self.object).filter(|(_, after)| !after.starts_with(belongs));
             if let Some((before, after)) = whole {
                 step.text = format!("{before}the {kind}{after}");
@@ -521,7 +508,6 @@ fn single(log: &Log<'_>, link: log::Place, before: i64) -> Step {
         arrow: Arrow::Own,
         kind: kind(log.actor(entry), false),
         parts: Vec::new(),
-        command: if let log::Act::Command(_, command) = &entry.act { Some(command.clone()) } else { None },
     }
 }
 
@@ -546,7 +532,6 @@ fn step(log: &Log<'_>, span: &Span, namespace: &str) -> Step {
         arrow: arrow(&span.action),
         kind: span_kind(span),
         parts: Vec::new(),
-        command: span.action.command(),
     }
 }
 

@@ -292,7 +292,6 @@ impl Line {
             arrow: arrow(&self.span.action),
             kind: span_kind(&self.span),
             parts: self.parts,
-            command: self.span.action.command(),
         }
     }
 }

@@ -235,12 +235,12 @@ fn is_called(kind: Kind, text: &str) -> bool {
         || kind.definition().is_some_and(|definition| definition.short.contains(&text))
 }
 
-/// The message with which a command's creation of an object was refused. That for a Secret may quote its values.
+/// The message with which a command's creation of an object was refused.
 fn find_refused_creation<'l>(log: &'l Log<'_>, kind: &str, name: &str) -> Option<&'l str> {
     let mut refusals = log.run?.account().failed_commands.iter().flat_map(|command| &command.refusals);
     let refusal = refusals.rfind(|refusal| {
         let is_named = refusal.name.as_deref() == Some(name) || refusal.status.details.name == name;
-        let mut kinds = Kind::ALL.into_iter().filter(|own| *own != Kind::Secret && own.plural() == refusal.resource);
+        let mut kinds = Kind::ALL.into_iter().filter(|own| own.plural() == refusal.resource);
         refusal.verb == "create" && is_named && kinds.any(|own| is_called(own, &kind.to_lowercase()))
     })?;
     Some(&refusal.status.message)

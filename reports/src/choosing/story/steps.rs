@@ -419,7 +419,7 @@ impl Grouping<'_> {
     /// A record that says what the write after it is for.
     fn announces(&self, link: usize) -> Option<Action> {
         Some(match self.act(link)? {
-            Act::Command(line, command) => Action::Command(line.clone(), command.clone()),
+            Act::Command(line) => Action::Command(line.clone()),
             Act::Schedule(choice) => {
                 Action::Chooses { node: choice.node.clone(), fitting: choice.fitting, nodes: choice.nodes }
             }

@@ -54,7 +54,7 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         _ => format!("{thing} {name} of {subject}"),
     };
     match &span.action {
-        Action::Command(line, _) => line.lines().next().unwrap_or_default().to_owned(),
+        Action::Command(line) => line.lines().next().unwrap_or_default().to_owned(),
         Action::Fault(fault) => fault.to_string(),
         Action::FaultEnds(fault) => format!("no longer: {fault}"),
         Action::Mark(text) => text.to_string(),
@@ -353,7 +353,7 @@ pub(super) fn record(log: &Log<'_>, entry: &Entry) -> String {
     });
     let detail = |what: &str, detail: &str| format!("{what} {detail}").trim_end().to_owned();
     let what = match &entry.act {
-        Act::Command(line, _) => return line.lines().next().unwrap_or_default().to_owned(),
+        Act::Command(line) => return line.lines().next().unwrap_or_default().to_owned(),
         Act::FaultBegan(fault) => return format!("fault began: {fault}"),
         Act::FaultEnded(fault) => return format!("fault ended: {fault}"),
         Act::Request { from, verb, subresource } => {

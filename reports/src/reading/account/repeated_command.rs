@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Nanos;
 
-/// A command line that has run more than once. It has no value of a Secret.
+/// A command line that has run more than once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct RepeatedCommand {

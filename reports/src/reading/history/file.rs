@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use objects::Key;
+use private_text::Mask;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -97,7 +98,7 @@ impl History {
         let (namespace, name) = name.split_once('/')?;
         let kind = kind.to_owned();
         let key = Key::new(namespace, name);
-        let new = Versions { kind, key, is_older: t.is_none(), writes: Vec::new() };
+        let new = Versions { kind, key, is_older: t.is_none(), writes: Vec::new(), mask: Mask::NONE };
 
         let writes = &mut self.objects.entry(object).or_insert(new).writes;
         let at = t.unwrap_or(0);

@@ -7,14 +7,13 @@
 //! * `field` – the value of a field that an author names; `state` – the state of any object in a few words.
 //! * `wanted` – whether an object is in a state that `wait` or `why` names.
 //! * `snapshot` – all objects at one instant, and the edges between them.
-//! * `secrets` – the values that Secrets have had; `devices` – who has held each device.
+//! * `devices` – who has held each device.
 //! * `pods` – follows pods through a trace, for all readers of traces.
 
 pub(crate) mod devices;
 pub(crate) mod field;
 mod file;
 pub mod pods;
-mod secrets;
 pub(crate) mod snapshot;
 pub(crate) mod state;
 pub mod wanted;
@@ -24,6 +23,7 @@ use std::sync::Arc;
 
 use kernel::maps::Lookup;
 use objects::{Key, Kind, Object, json};
+use private_text::{HIDDEN, Mask};
 use serde_json::Value;
 
 pub use self::file::{Header, HistoryError};
@@ -62,6 +62,8 @@ pub(crate) struct Versions {
     /// Whether the first version is older than the script.
     pub is_older: bool,
     writes: Vec<(u64, Content)>,
+    /// Applied when a version becomes JSON.
+    mask: Mask,
 }
 
 #[derive(Clone, Debug)]
@@ -102,7 +104,8 @@ impl History {
             None => {
                 let kind = kind.name().to_owned();
                 let key = object.key();
-                self.objects.insert(path.to_owned(), Versions { kind, key, is_older: false, writes: vec![version] });
+                let versions = Versions { kind, key, is_older: false, writes: vec![version], mask: Mask::NONE };
+                self.objects.insert(path.to_owned(), versions);
             }
         }
     }
@@ -127,6 +130,13 @@ impl History {
             }
         }
         existing.keys().for_each(|path| self.delete(at, path));
+    }
+
+    /// Hides private text in all versions so far.
+    pub fn hide(&mut self, mask: &Mask) {
+        for versions in self.objects.values_mut() {
+            versions.mask = mask.clone();
+        }
     }
 
     /// A Lease is renewed every few seconds, and the trace has that.
@@ -183,7 +193,7 @@ impl Versions {
     /// Each version with its instant; `None` is a deletion. [ns]
     pub fn each(&self) -> impl Iterator<Item = (u64, Option<Value>)> {
         self.writes.iter().scan(Value::Null, |last, (at, content)| {
-            content.apply_to(last);
+            content.apply_to(last, &self.mask);
             Some((*at, Some(last.clone()).filter(|object| !object.is_null())))
         })
     }
@@ -208,7 +218,7 @@ impl Versions {
         let earlier = &self.writes[..count];
         let first = earlier.iter().rposition(|(_, content)| !matches!(content, Content::Patch(_))).unwrap_or(0);
         let mut object = Value::Null;
-        earlier[first..].iter().for_each(|(_, content)| content.apply_to(&mut object));
+        earlier[first..].iter().for_each(|(_, content)| content.apply_to(&mut object, &self.mask));
         Some(object).filter(|object| !object.is_null())
     }
 }
@@ -229,9 +239,9 @@ fn may_be_built_in(kind: &str, namespace: &str, name: &str) -> bool {
 }
 
 impl Content {
-    fn apply_to(&self, object: &mut Value) {
+    fn apply_to(&self, object: &mut Value, mask: &Mask) {
         match self {
-            Content::Whole(whole) => *object = convert_to_json(whole),
+            Content::Whole(whole) => *object = convert_to_json(whole, mask),
             Content::Patch(patch) => objects::patch::merge(object, patch),
             Content::Deleted => *object = Value::Null,
         }
@@ -243,7 +253,7 @@ pub(crate) fn read_revision(object: &Value) -> Option<u64> {
 }
 
 /// An object without what is secret, and without what is large and says nothing in a figure.
-fn convert_to_json(object: &Object) -> Value {
+fn convert_to_json(object: &Object, mask: &Mask) -> Value {
     let mut value = json::to_json(object);
     let mut remove = |parent: &str, name: &str| {
         value.pointer_mut(parent).and_then(Value::as_object_mut).map(|fields| fields.remove(name));
@@ -255,7 +265,8 @@ fn convert_to_json(object: &Object) -> Value {
     }
 
     let secrets = value.get_mut("data").and_then(Value::as_object_mut).filter(|_| object.kind().name() == "Secret");
-    secrets.into_iter().flat_map(|data| data.values_mut()).for_each(|secret| *secret = "(hidden)".into());
+    secrets.into_iter().flat_map(|data| data.values_mut()).for_each(|secret| *secret = HIDDEN.into());
+    mask.hide_in_object(&mut value);
     shorten_fields(&mut value);
     value
 }

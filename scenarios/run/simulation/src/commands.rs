@@ -6,6 +6,7 @@ use etcdctl::Tool;
 pub use protocol::command::{Command, Effect};
 use protocol::trace::What;
 use regex::Regex;
+use wavetank_engine::container::TypedWord;
 use wavetank_engine::container::shell::Survey;
 
 /// Stands for a word that the shell has yet to expand, such as `$POD`.
@@ -39,6 +40,54 @@ fn ask_parser(program: &str, arguments: &[String]) -> Command {
         "etcdutl" => etcdctl::describe_command(Tool::Etcdutl, arguments),
         other => Command::unknown(other, arguments),
     }
+}
+
+/// The arguments of a command for its record. The shell may have put a password into one, so it is written as it was
+/// typed, unless it only says what is done to which object.
+pub(crate) fn write_as_typed(command: &Command, arguments: &[String], typed: &[TypedWord]) -> Vec<String> {
+    let mut shown = Vec::new();
+    for argument in arguments {
+        let word = typed.iter().rfind(|word| word.expanded == *argument);
+        let Some(word) = word.filter(|_| !is_plain_argument(argument, command)) else {
+            shown.push(argument.clone());
+            continue;
+        };
+        let source =
+            Vec::from_iter(word.typed.replace(['"', '\''], "").split_whitespace().map(str::to_owned)).join(" ");
+        shown.push(match argument.split_once('=') {
+            // A flag from `$FLAGS` has to stay one, because a stored run parses the line again.
+            Some((flag, _)) if is_flag_name(flag) && !source.starts_with('-') => format!("{flag}=…"),
+            _ => source,
+        });
+    }
+    shown
+}
+
+/// Whether an argument is the verb, a flag's name, a small number, or the kind, name or namespace of an object.
+fn is_plain_argument(argument: &str, command: &Command) -> bool {
+    let value = argument.split_once('=').filter(|(flag, _)| is_flag_name(flag)).map_or(argument, |(_, value)| value);
+    let is_verb = command.name().split(' ').any(|word| word == argument);
+    if is_verb || is_flag_name(argument) || value.parse::<u16>().is_ok() || value.parse::<bool>().is_ok() {
+        return true;
+    }
+
+    let names = match (command.effect, command.verb.as_str()) {
+        _ if !command.is_kubectl() || command.has_unknown_flag => 0,
+        (Effect::Local | Effect::Unknown, _) => 0,
+        // What follows the name may be the arguments of a container.
+        (_, "create" | "exec" | "run") => 1,
+        _ => command.operands.len(),
+    };
+    let is_name = command.operands.iter().take(names).any(|operand| operand == value);
+    let is_mode =
+        [command.namespace.as_deref(), command.flag("dry-run"), command.flag("output")].contains(&Some(value));
+    (is_name || is_mode) && value.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-./:,".contains(c))
+}
+
+/// `--force`, `-o`, `-it`
+fn is_flag_name(word: &str) -> bool {
+    let has_dashes = word.starts_with("--") || word.starts_with('-') && word.len() <= 3;
+    has_dashes && word.chars().all(|c| c.is_ascii_alphabetic() || c == '-')
 }
 
 /// The content of a command's record, from its line alone. The line has no quotes, so an argument with blanks is read

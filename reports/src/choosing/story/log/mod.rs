@@ -13,7 +13,6 @@ use etcd::EtcdNote;
 use kernel::Instant;
 use objects::{Key, Kind};
 use protocol::client::Agent;
-use protocol::command::Command;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
 use protocol::setup::Setup;
@@ -105,7 +104,7 @@ pub(super) struct Entry {
 /// What a record reports, as far as stories need it.
 #[derive(Debug)]
 pub(super) enum Act {
-    Command(Arc<str>, Arc<Command>),
+    Command(Arc<str>),
     FaultBegan(Arc<FaultNote>),
     FaultEnded(Arc<str>),
     Request {
@@ -462,7 +461,7 @@ impl<'a> Log<'a> {
 
 fn act(what: &What) -> Act {
     match what {
-        What::Command { line, command } => Act::Command(line.clone(), command.clone()),
+        What::Command { line, .. } => Act::Command(line.clone()),
         What::FaultBegan { fault } => Act::FaultBegan(fault.clone()),
         What::FaultEnded { fault } => Act::FaultEnded(fault.clone()),
         What::Request { from, verb, subresource } => {

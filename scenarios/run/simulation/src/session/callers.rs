@@ -150,6 +150,7 @@ impl Session {
     /// The same for an agent of the trace, because of a record.
     pub(super) fn call_for(&mut self, id: CallId, call: ApiCall, agent: Agent, record: RecordId) {
         let kinds: Vec<Kind> = Kind::EXTENSIONS.into_iter().chain(self.custom_kinds()).collect();
+        self.observer.see_call(&call);
         self.callers.made += 1;
         let number = self.next_request;
         let call = Box::new(call);

@@ -230,6 +230,7 @@ impl Session {
             observer: Observer::new(&world, zero).with_history(&world),
             sampler: Sampler::new(&world, zero),
             expectations: Arc::default(),
+            mask: private_text::Mask::NONE,
             title: String::new(),
             has_own_title: false,
             present: trace::present(&world),

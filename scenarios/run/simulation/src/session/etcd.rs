@@ -4,6 +4,7 @@ use diagnostics::Diagnostic;
 use etcdctl::{FileCall, Tool};
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
+use wavetank_engine::container::TypedWord;
 use wavetank_engine::etcd::{EtcdEvent, Gauges, Metrics};
 use wavetank_engine::kernel::Duration;
 
@@ -22,10 +23,21 @@ impl Session {
         stdin: Option<String>,
         env: Vec<(String, String)>,
     ) -> ProcessId {
+        self.start_typed_etcdctl(tool, argv, &[], stdin, env)
+    }
+
+    pub(super) fn start_typed_etcdctl(
+        &mut self,
+        tool: Tool,
+        argv: Vec<String>,
+        typed: &[TypedWord],
+        stdin: Option<String>,
+        env: Vec<(String, String)>,
+    ) -> ProcessId {
         let number = self.processes.len() as u32 + 1;
         let name = if tool == Tool::Etcdctl { "etcdctl" } else { "etcdutl" };
-        let line = format!("{name} {}", argv.join(" "));
         let command = etcdctl::describe_command(tool, &argv);
+        let shown = crate::commands::write_as_typed(&command, &argv, typed);
         if command.has("wal-dir") {
             self.world
                 .report_assumption(AssumptionKind::IgnoredFlag.about(name.to_owned()).subject("etcdutl --wal-dir"));
@@ -35,7 +47,7 @@ impl Session {
             process.program.env = env;
             process
         };
-        self.launch(Program::Etcdctl(Box::new(Etcdctl::new(process))), &line, command, Agent::Etcdctl(number), START)
+        self.launch(Program::Etcdctl(Box::new(Etcdctl::new(process))), &shown, command, Agent::Etcdctl(number), START)
     }
 
     /// The virtual machine on which etcdctl and etcdutl run.

@@ -1,46 +1,85 @@
-//! Prepares the output of programs for the account: hides the values of Secrets, and shortens the text.
+//! Hides a run's private text in what reports are made of: records, the account and the histories.
+//!
+//! Pictures and packed pages cannot be masked once they are made, so their sources are.
 
-use std::collections::BTreeSet;
-use std::ops::Range;
+use std::borrow::Cow;
+use std::sync::Arc;
 
-use wavetank_engine::kernel::sort::SharedSort;
+use private_text::{Mask, Origins};
+use wavetank_engine::objects::{Kind, json};
+use wavetank_engine::trace::{Record, What};
 
-/// What stands for the value of a Secret.
-pub(super) const HIDDEN: &str = "(hidden)";
-/// A shorter value of a Secret is part of many words by chance, so it counts only as a word of its own. [bytes]
-pub(super) const DISTINCTIVE: usize = 4;
+use super::Session;
+
 /// No figure has room for more of an output, or of a command line. [characters]
 const MAX_TEXT: usize = 200;
 
-pub(super) fn has_secret(text: &str, secrets: &BTreeSet<String>) -> bool {
-    secrets.iter().any(|secret| find_secret(text, secret).next().is_some())
-}
-
-pub(super) fn hide_secrets<'a>(text: &str, secrets: impl IntoIterator<Item = &'a String>) -> String {
-    let mut found = Vec::from_iter(secrets.into_iter().flat_map(|secret| find_secret(text, secret)));
-    found.shared_sort_by_key(|place| place.start);
-
-    let mut shown = String::new();
-    let mut end = 0;
-    for place in found {
-        // One value may overlap another.
-        if place.start >= end {
-            shown += &text[end..place.start];
-            shown += HIDDEN;
+impl Session {
+    /// Adds the values that Secrets have had, and the objects, whose names and images are public. Call it after adding
+    /// the other origins: it skips the objects if nothing is private.
+    pub fn describe_origins(&self, origins: &mut Origins) {
+        let mut sessions = vec![self];
+        if let Some(clusters) = self.clusters() {
+            sessions.extend(clusters.earlier.iter().chain(clusters.deleted.as_deref()));
         }
-        end = end.max(place.end);
+        for session in &sessions {
+            origins.extend(&session.observer.secrets);
+        }
+        if !origins.has_private_text() {
+            return;
+        }
+        for session in sessions {
+            session.world.each_stored(&mut |_, object, _| {
+                if object.kind() != Kind::Event {
+                    origins.add_object(&json::to_json(object));
+                }
+            });
+        }
     }
-    shown + &text[end..]
+
+    /// Changes only what is read for reports, never the simulation.
+    pub fn set_mask(&mut self, mask: Mask) {
+        if let Some(clusters) = self.clusters_mut() {
+            for session in clusters.earlier.iter_mut().chain(clusters.deleted.as_deref_mut()) {
+                session.mask = mask.clone();
+            }
+        }
+        self.mask = mask;
+    }
+
+    pub fn mask(&self) -> &Mask {
+        &self.mask
+    }
 }
 
-fn find_secret(text: &str, secret: &str) -> impl Iterator<Item = Range<usize>> {
-    let places = text.match_indices(secret).map(|(at, found)| at..at + found.len());
-    places.filter(|place| place.len() >= DISTINCTIVE || is_whole_word(text, place))
-}
-
-/// Whether no letter or digit is next to a part of a text.
-pub(super) fn is_whole_word(text: &str, place: &Range<usize>) -> bool {
-    !text[..place.start].ends_with(char::is_alphanumeric) && !text[place.end..].starts_with(char::is_alphanumeric)
+pub(super) fn hide_in_record<'a>(record: &'a Record, mask: &Mask) -> Cow<'a, Record> {
+    if mask.is_empty() {
+        return Cow::Borrowed(record);
+    }
+    // The account names faults and streams too, so their names get the same strength as there.
+    let hide_name = |name: &mut Arc<str>| *name = mask.hide_in_file(name).into_owned().into();
+    let mut record = record.clone();
+    match &mut record.note.what {
+        What::Command { line, command } => {
+            *line = mask.hide(line).into();
+            let command = Arc::make_mut(command);
+            let flags = command.flags.values_mut().flatten();
+            for word in command.operands.iter_mut().chain(&mut command.after_dash).chain(flags) {
+                *word = mask.hide(word);
+            }
+        }
+        What::Mark { text } | What::Remark { text } | What::Input { text } | What::Event { message: text, .. } => {
+            *text = mask.hide(text).into();
+        }
+        What::Reconciled { error } => *error = mask.hide(error).into(),
+        What::Container(note) => note.detail = mask.hide(&note.detail).into(),
+        What::Webhook(call) => call.outcome = mask.hide(&call.outcome).into(),
+        What::Pod { detail: name, .. } | What::FaultEnded { fault: name } => hide_name(name),
+        What::FaultBegan { fault } => hide_name(&mut Arc::make_mut(fault).label),
+        What::Traffic(passing) => hide_name(&mut passing.flow),
+        _ => {}
+    }
+    Cow::Owned(record)
 }
 
 pub(super) fn join_lines(text: &str) -> String {

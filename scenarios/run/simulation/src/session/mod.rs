@@ -78,11 +78,13 @@ pub mod workstation;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use private_text::Mask;
 use serde_json::Value;
 use trace_file::jsonl::PresentPod;
 use wavetank_engine::World;
 use wavetank_engine::assumption::AssumptionKind;
 use wavetank_engine::client::Agent;
+use wavetank_engine::container::TypedWord;
 use wavetank_engine::custom::{MessageKind, ScriptMessage};
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::kernel::{Duration, Instant};
@@ -115,7 +117,7 @@ pub use self::start::Start;
 use self::states::States;
 use self::workstation::{Client, Workstation};
 pub use crate::command_report::{ChangeKind, CommandReport, FailureCause, ObjectChange};
-use crate::commands::Command;
+use crate::commands::{Command, describe, write_as_typed};
 pub use crate::duration::Nanos;
 use crate::history::{ChosenObjects, Recorder};
 use crate::kinds::kind_of;
@@ -219,6 +221,7 @@ pub struct Session {
     /// How many kubectl processes applied the manifests of `from`. The script's own processes count from 1 again.
     installers: u32,
     watchdog: watchdog::Watchdog,
+    mask: Mask,
 }
 
 impl Session {
@@ -273,10 +276,12 @@ impl Session {
 
     /// The history of the objects that the run viewer replays, if it was collected.
     pub fn history(&self) -> Option<History> {
-        self.states.as_ref().map(|states| states.finished(&self.world))
+        let mut history = self.states.as_ref()?.finished(&self.world);
+        history.hide(&self.mask);
+        Some(history)
     }
 
-    /// Like [`Session::history`], but without a copy, for frequent calls. Also `None` without a full trace.
+    /// Like [`Session::history`], but without a copy and a mask, for frequent calls. `None` without a full trace.
     pub fn history_so_far(&mut self) -> Option<&History> {
         let states = self.states.as_mut().filter(|_| self.world.setup().trace == TraceLevel::Full);
         states.map(|states| states.up_to_now(&self.world))
@@ -307,11 +312,17 @@ impl Session {
     /// Starts kubectl; `argv` comes without the program's name.
     pub fn start_kubectl(&mut self, argv: Vec<String>, stdin: Option<String>) -> ProcessId {
         let saved = self.saved();
-        self.start_kubectl_with(argv, stdin, saved)
+        self.start_kubectl_with(argv, &[], stdin, saved)
     }
 
     /// Like `start_kubectl`. The process can read the files in `saved`, as well as the files in the script's folder.
-    fn start_kubectl_with(&mut self, argv: Vec<String>, stdin: Option<String>, saved: SavedFiles) -> ProcessId {
+    fn start_kubectl_with(
+        &mut self,
+        argv: Vec<String>,
+        typed: &[TypedWord],
+        stdin: Option<String>,
+        saved: SavedFiles,
+    ) -> ProcessId {
         for flag in ::kubectl::ignored_flags(&argv) {
             self.world.report_assumption(AssumptionKind::IgnoredFlag.about("kubectl".to_owned()).subject(flag));
         }
@@ -325,7 +336,7 @@ impl Session {
         }
         let seed = setup.rng("kubectl", "names", "", number.into()).bits();
         let program = ::kubectl::Kubectl { kubeconfigs: self.kubeconfigs.clone(), seed, ..Default::default() };
-        let line = format!("kubectl {}", argv.join(" "));
+        let shown = write_as_typed(&command, &argv, typed);
         let files = LocalFiles { folder: self.folder.clone(), saved };
         let mut program = Kubectl::new(argv, stdin, wall(&self.world, self.world.now()), program, files);
         program.eviction_order = self.eviction_order;
@@ -336,18 +347,25 @@ impl Session {
             program.count_requests_apart();
         }
         let program = Program::Kubectl(Box::new(program));
-        self.launch(program, &line, command, Agent::Kubectl(number), wait)
+        self.launch(program, &shown, command, Agent::Kubectl(number), wait)
     }
 
-    /// Starts a process that appears as `agent` in the trace; `wait` is its start-up time.
-    fn launch(&mut self, program: Program, line: &str, command: Command, agent: Agent, wait: Duration) -> ProcessId {
+    /// Starts a process that appears as `agent` in the trace, with the arguments `shown`. `wait` is its start-up time.
+    fn launch(
+        &mut self,
+        program: Program,
+        shown: &[String],
+        command: Command,
+        agent: Agent,
+        wait: Duration,
+    ) -> ProcessId {
         let process = ProcessId(self.processes.len() as u32 + 1);
-        let command = Arc::new(command);
-        let what = What::Command { line: line.into(), command: command.clone() };
+        let line: Arc<str> = format!("{} {}", command.program, shown.join(" ")).into();
+        let what = What::Command { line: line.clone(), command: Arc::new(describe(&command.program, shown)) };
         let record = self.world.note(RecordId(0), Note::new(agent, what));
         let mut running = Running::new(program, agent, record);
-        running.line = line.into();
-        running.command = Some(command);
+        running.line = line;
+        running.command = Some(Arc::new(command));
         self.world.cut_traffic_results();
         let timer = running.wake;
         self.processes.insert(process, running);
@@ -562,6 +580,7 @@ impl Session {
         }
         if let Some((number, request)) = asked.request {
             self.requests.insert(number, process);
+            self.observer.see_request(&request);
             Supervisor::of(self).see_request_of_command(process, &request);
             self.world.send(request, record, Duration::ZERO);
         }

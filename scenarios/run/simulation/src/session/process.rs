@@ -35,7 +35,7 @@ pub(super) enum Wake {
 #[derive(Clone)]
 pub(super) struct Running {
     pub(super) program: Program,
-    /// The command line of kubectl or etcdctl, or what was typed.
+    /// The command line of kubectl or etcdctl as the trace has it, or what was typed.
     pub(super) line: Arc<str>,
     /// What the line of kubectl or etcdctl asks for.
     pub(super) command: Option<Arc<Command>>,

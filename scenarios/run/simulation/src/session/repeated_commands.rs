@@ -6,11 +6,12 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use private_text::Mask;
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_reports::account::{Account, CommandOutput, RepeatedCommand};
 
-use super::evidence::{collect_evidence, hide_lookups};
-use super::masking::{DISTINCTIVE, has_secret, hide_secrets, join_lines, shorten_text};
+use super::evidence::collect_evidence;
+use super::masking::{join_lines, shorten_text};
 use super::process::Program;
 use super::{Exit, Nanos, Session};
 
@@ -24,24 +25,33 @@ const INTERRUPTED: i32 = 130;
 /// The end of a command, and its result.
 type Run<'a> = (Nanos, &'a Exit);
 
-/// The account of a session with its evidence and its repeated commands. Only a run with the history of objects has
-/// these commands.
+/// The masked account of a session with its evidence and its repeated commands. Only a run with the history of objects
+/// has these commands.
 pub fn complete_account(session: &Session) -> Account {
+    let mask = &session.mask;
     let mut account = session.account();
     account.evidence = collect_evidence(session);
-    hide_lookups(session, &mut account.details.lookups);
-    let Some(history) = session.object_history() else { return account };
-    let repeated = list_repeated(session);
-    if !repeated.is_empty()
-        && let Some(secrets) = history.list_secret_values()
-    {
+    if session.observer.has_history() {
         // An output has the same number in all rows.
         let mut hidden = Vec::new();
-        for (line, runs) in &repeated {
-            account.repeated_commands.push(describe_command(line, runs, &secrets, &mut hidden));
+        for (line, runs) in &list_repeated(session) {
+            account.repeated_commands.push(describe_command(line, runs, mask, &mut hidden));
         }
     }
-    account
+
+    // These are free text, in which short values are hidden too.
+    for lookup in &mut account.details.lookups {
+        for name in lookup.answers.iter_mut().map(|(name, _)| name).chain(&mut lookup.unanswered) {
+            *name = mask.hide(name);
+        }
+    }
+    for failed in &mut account.failed_commands {
+        let refusals = failed.refusals.iter_mut().map(|refusal| &mut refusal.status.message);
+        for text in refusals.chain(&mut failed.error).chain([&mut failed.line]) {
+            *text = mask.hide(text);
+        }
+    }
+    mask.hide_in_data(account)
 }
 
 /// The command lines that have run most often, each with its runs in order of time.
@@ -77,14 +87,9 @@ fn choose_output(exit: &Exit) -> &str {
     if has_error { exit.stderr.trim() } else { exit.stdout.trim() }
 }
 
-fn describe_command<'a>(
-    line: &str,
-    runs: &[Run<'a>],
-    secrets: &BTreeSet<String>,
-    hidden: &mut Vec<&'a str>,
-) -> RepeatedCommand {
+fn describe_command<'a>(line: &str, runs: &[Run<'a>], mask: &Mask, hidden: &mut Vec<&'a str>) -> RepeatedCommand {
     let mut command = RepeatedCommand::default();
-    command.line = shorten_text(&hide_secrets(line, secrets.iter().filter(|secret| secret.len() >= DISTINCTIVE)));
+    command.line = shorten_text(&mask.hide(line));
 
     let mut previous = None;
     for (at, exit) in runs {
@@ -101,7 +106,7 @@ fn describe_command<'a>(
             let mut output = CommandOutput::default();
             output.has_failed = exit.code != 0;
             output.text =
-                if has_secret(printed, secrets) { name_hidden(printed, hidden) } else { shorten_text(printed) };
+                if mask.hide(printed) == printed { shorten_text(printed) } else { name_hidden(printed, hidden) };
             command.outputs.push((*at, output));
         }
     }

@@ -15,6 +15,7 @@ use wavetank_engine::objects::{Kind, Object};
 use wavetank_engine::trace::{Record, TraceLevel};
 
 use super::Session;
+use super::masking::hide_in_record;
 use crate::duration;
 
 /// Number of records that are moved at once, and that stay in the world at least.
@@ -40,12 +41,13 @@ impl Session {
         drop(self.world.drain_trace(BATCH));
     }
 
-    /// Passes the wanted records since the script's time zero to `take`, in order. It reads them from the recording,
-    /// which may be a temporary file; `session.world().trace()` has only the latest.
+    /// Passes the wanted records since the script's time zero to `take`, in order and masked. It reads them from the
+    /// recording, which may be a temporary file; `session.world().trace()` has only the latest.
     ///
     /// # Errors
     /// When the temporary file cannot be read.
     pub fn each_record(&self, wanted: Wanted<'_>, mut take: impl FnMut(&Record)) -> io::Result<()> {
+        let mut take = |record: &Record| take(&hide_in_record(record, &self.mask));
         self.recording.read(wanted, &mut |record| take(&record))?;
         self.world.trace().records().iter().filter(|record| wanted.is(record)).for_each(take);
         Ok(())
@@ -57,7 +59,7 @@ impl Session {
     /// When the temporary file cannot be read.
     pub fn each_record_or_landmark(&self, mut take: impl FnMut(&Record)) -> io::Result<()> {
         if self.world.setup().trace != TraceLevel::Full {
-            self.world.trace().landmarks().iter().for_each(&mut take);
+            self.world.trace().landmarks().iter().for_each(|record| take(&hide_in_record(record, &self.mask)));
         }
         self.each_record(Wanted::All, take)
     }
@@ -74,7 +76,7 @@ impl Session {
 
     /// The texts of the script's first expectations.
     pub fn expectations(&self) -> Vec<String> {
-        self.expectations.iter().cloned().collect()
+        self.expectations.iter().map(|text| self.mask.hide(text)).collect()
     }
 
     /// All records since the script's time zero. A long run has many.
@@ -96,7 +98,7 @@ impl Session {
         while chain.len() < maximum {
             let id = chain.last().unwrap_or(record).cause;
             let Some(cause) = self.record(id)? else { break };
-            chain.push(cause);
+            chain.push(hide_in_record(&cause, &self.mask).into_owned());
         }
         Ok(chain)
     }

@@ -1,23 +1,22 @@
 //! Collects what explains a trouble, and appears in no object and no Event.
 //!
-//! The engine keeps the lines and addresses as they were. The values of Secrets are hidden here, when all are known.
+//! The engine keeps the lines and addresses as they were. Private text is hidden here, before a cut could split it.
 
 mod ports;
 mod requests;
 mod streams;
 
-use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use diagnosis::evidence::{Evidence, FailedPull, LargestKind, LastLine, Printer};
+use private_text::Mask;
 use references::ObjectName;
 use regex::Regex;
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::{Key, Kind};
 use wavetank_engine::world::evidence::{list_failed_pulls, list_failed_requests};
-use wavetank_reports::account::details::Lookup;
 
-use super::masking::{HIDDEN, hide_secrets, shorten_text};
+use super::masking::shorten_text;
 use super::{Session, sampler};
 
 /// Limit on each list. The oldest entries go first.
@@ -39,57 +38,23 @@ pub fn collect_evidence(session: &Session) -> Evidence {
         largest_kinds: list_largest_kinds(session),
     };
     keep_newest(&mut evidence.last_lines, |line| line.at);
-    hide_values(&mut evidence, session);
+    for line in &mut evidence.last_lines {
+        line.text = clean_line(&line.text, &session.mask);
+    }
+    evidence.last_lines.retain(|line| !line.text.is_empty());
 
-    // Streams need no hiding, because the script itself has named their Services.
     evidence.failed_requests.extend(streams::list_of_streams(session, &failed));
     keep_newest(&mut evidence.failed_requests, |failed| failed.last);
     evidence
 }
 
-/// A program may look up a host that it has read from a Secret.
-pub(super) fn hide_lookups(session: &Session, lookups: &mut [Lookup]) {
-    if lookups.is_empty() {
-        return;
-    }
-    let secrets = session.observer.secrets.list_secret_values();
-    for lookup in lookups {
-        for name in lookup.answers.iter_mut().map(|(name, _)| name).chain(&mut lookup.unanswered) {
-            // The rest of the name comes from the search list of the pod.
-            let host = name.split('.').next().unwrap_or(name);
-            let is_secret = |value: &String| host == value || value.contains('.') && name.starts_with(value.as_str());
-            if secrets.as_ref().is_none_or(|values| values.iter().any(is_secret)) {
-                HIDDEN.clone_into(name);
-            }
-        }
-    }
-}
-
-fn hide_values(evidence: &mut Evidence, session: &Session) {
-    if evidence.last_lines.is_empty() && evidence.failed_requests.is_empty() {
-        return;
-    }
-    let Some(secrets) = session.observer.secrets.list_secret_values() else {
-        evidence.last_lines.clear();
-        return evidence.failed_requests.clear();
-    };
-
-    for line in &mut evidence.last_lines {
-        // A terminal shows only what follows the last carriage return, as after the progress meter of curl.
-        let hidden = hide_secrets(&line.text, &secrets);
-        line.text = clean_text(hidden.trim_end().rsplit('\r').next().unwrap_or(&hidden), &secrets);
-    }
-    evidence.last_lines.retain(|line| !line.text.is_empty());
-    for failed in &mut evidence.failed_requests {
-        requests::hide_values(failed, &secrets);
-    }
-}
-
-/// A value may contain control characters, or be interrupted by them. It is hidden before a cut could split it.
-fn clean_text(text: &str, secrets: &BTreeSet<String>) -> String {
-    let hidden = hide_secrets(text, secrets);
-    let plain = CONTROLS.replace_all(&hidden, "");
-    shorten_text(&if plain == hidden { hidden.clone() } else { hide_secrets(&plain, secrets) })
+/// A value may contain control characters, or be interrupted by them. So it is hidden before and after they go.
+fn clean_line(text: &str, mask: &Mask) -> String {
+    let hidden = mask.hide(text);
+    // A terminal shows only what follows the last carriage return, as after the progress meter of curl.
+    let visible = hidden.trim_end().rsplit('\r').next().unwrap_or(&hidden);
+    let plain = CONTROLS.replace_all(visible, "");
+    shorten_text(&if plain == visible { plain.into_owned() } else { mask.hide(&plain) })
 }
 
 fn list_last_lines(session: &Session) -> Vec<LastLine> {

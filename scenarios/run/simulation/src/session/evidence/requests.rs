@@ -1,23 +1,27 @@
 //! The failed requests of programs in containers.
 
-use std::collections::BTreeSet;
-
 use diagnosis::evidence::{Client, FailedRequest, RequestFailure};
+use private_text::HIDDEN;
 use wavetank_engine::container::NetError;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::Kind;
 use wavetank_engine::world::evidence::{self as engine, FailedRequests, Requester};
 
-use super::{clean_text, name_object};
+use super::{clean_line, name_object};
 use crate::session::Session;
-use crate::session::masking::{HIDDEN, has_secret, hide_secrets, is_whole_word};
 
 pub(super) fn list_of_programs(session: &Session, all: &[FailedRequests]) -> Vec<FailedRequest> {
     let mut requests = Vec::new();
     for failed in all {
         if let Requester::Program { pod, container } = &failed.client {
             let client = Client::Program { pod: name_object(Kind::Pod, pod), container: container.to_string() };
-            requests.push(describe_request(failed, client, session.zero));
+            let mut request = describe_request(failed, client, session.zero);
+            request.address = clean_line(&request.address, &session.mask);
+            // The name of an existing object is public, but one that is only guessed from the address is not.
+            if request.failure == RequestFailure::UnknownName && request.address.contains(HIDDEN) {
+                request.target = None;
+            }
+            requests.push(request);
         }
     }
     requests
@@ -64,32 +68,4 @@ fn describe_error(error: &NetError) -> &'static str {
         NetError::Certificate(_) => "certificate not accepted",
         NetError::NotTls => "the server does not speak TLS",
     }
-}
-
-pub(super) fn hide_values(failed: &mut FailedRequest, secrets: &BTreeSet<String>) {
-    if let RequestFailure::Refused(message) = &mut failed.failure {
-        *message = hide_secrets(message, secrets);
-    }
-
-    // A host may be a part of a value, such as a URL. The name of an existing object is no secret.
-    let host = failed.address.split(':').next().unwrap_or(&failed.address);
-    let exists = failed.target.is_some() && failed.failure != RequestFailure::UnknownName;
-    let is_part = !exists && secrets.iter().any(|secret| has_word(secret, host));
-    if is_part || has_secret(host, secrets) || secrets.contains(&failed.address) {
-        failed.address = HIDDEN.to_owned();
-        failed.target = None;
-    }
-    if matches!(failed.failure, RequestFailure::UnknownPort(port) if is_port_in_secret(port, secrets)) {
-        failed.failure = RequestFailure::Other("the Service does not have that port".to_owned());
-        failed.address = HIDDEN.to_owned();
-    }
-    failed.address = clean_text(&failed.address, secrets);
-}
-
-fn is_port_in_secret(port: u16, secrets: &BTreeSet<String>) -> bool {
-    secrets.iter().any(|secret| has_word(secret, &port.to_string()))
-}
-
-fn has_word(text: &str, word: &str) -> bool {
-    text.match_indices(word).any(|(at, _)| is_whole_word(text, &(at..at + word.len())))
 }

@@ -10,6 +10,7 @@ mod faults;
 mod nodes;
 pub mod obstacles;
 mod pods;
+mod secrets;
 mod services;
 pub(super) mod traffic;
 mod versions;
@@ -95,8 +96,8 @@ pub struct Observer {
     recorded: Arc<details::Recorded>,
     /// The versions of the objects over time. Forks share the history until one of them changes it.
     history: Option<Arc<wavetank_reports::history::History>>,
-    /// The versions of Secrets, also in a run without that history. The evidence needs them to hide their values.
-    pub(super) secrets: Arc<wavetank_reports::history::History>,
+    /// The values that Secrets have had.
+    pub(super) secrets: Arc<private_text::Origins>,
     /// The drains that were observed, by node.
     pub drains: BTreeMap<String, drains::WatchedDrain>,
 }

@@ -1,9 +1,8 @@
-//! Keeps the versions of objects for figures. Without a full trace, a run keeps only those of Secrets.
+//! Keeps the versions of objects for figures.
 
 use std::sync::Arc;
 
 use wavetank_engine::World;
-use wavetank_engine::objects::Object;
 use wavetank_engine::trace::TraceLevel;
 use wavetank_reports::history::History;
 
@@ -12,7 +11,11 @@ use super::{Observer, Session};
 impl Session {
     /// The versions of the objects since the script's start; `None` without a full trace.
     pub fn object_history(&self) -> Option<Arc<History>> {
-        self.observer.history.clone()
+        let mut history = self.observer.history.clone()?;
+        if !self.mask.is_empty() {
+            Arc::make_mut(&mut history).hide(&self.mask);
+        }
+        Some(history)
     }
 }
 
@@ -26,13 +29,8 @@ impl Observer {
         self
     }
 
-    pub(super) fn secret_written(&mut self, object: &Arc<Object>) {
-        let Object::Secret(secret) = &**object else { return };
-        let size = secret.api.data.iter().flatten().map(|(_, value)| value.0.len()).sum();
-        // Store all Secrets under one key, because only their values are read.
-        if size > 0 {
-            Arc::make_mut(&mut self.secrets).write(self.account.end, "", object, size);
-        }
+    pub(in crate::session) fn has_history(&self) -> bool {
+        self.history.is_some()
     }
 
     pub(super) fn keep_versions(&mut self, world: &World) {

@@ -6,14 +6,13 @@
 //! * `requests` – the requests of a controller, and their faults; `reads` – the count of its reads.
 //! * `restarts` – the back-off of a controller that exits.
 //! * `quiet` – whether a controller has finished its work.
-//! * `trial` – a run of `explore`; `record` – its result; `secrets` – the values that its report must hide.
+//! * `trial` – a run of `explore`; `record` – its result.
 
 mod quiet;
 mod reads;
 mod record;
 mod requests;
 mod restarts;
-mod secrets;
 mod trial;
 
 use std::collections::{BTreeMap, VecDeque};

@@ -6,7 +6,6 @@ use inputs::real_controllers::Write;
 use serde_json::Value;
 
 use super::reads::Reads;
-use super::secrets::SeenSecrets;
 use crate::duration::{Nanos, text};
 
 /// Later lines of the log are dropped, so that a controller in a loop cannot fill the memory.
@@ -41,7 +40,6 @@ pub struct TrialRecord {
     pub log: Vec<(Nanos, String)>,
     /// The end of what the controller has printed.
     pub output: String,
-    pub secrets: SeenSecrets,
     pub objects: Vec<FinalObject>,
     /// The objects before each step, by its number, unless a fault lasted at that time.
     pub before_steps: BTreeMap<usize, Vec<FinalObject>>,

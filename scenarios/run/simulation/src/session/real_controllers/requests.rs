@@ -133,6 +133,8 @@ impl Supervisor<'_> {
         let Some(mut call) = request.call() else { return life.process().answer(id, None) };
 
         let mut open = Open::new(&call);
+        // A fault may keep the request from being sent.
+        self.session.observer.see_call(&call);
         controller.see_request(&open, &call, &request);
         if call.verb == ApiVerb::List && call.resource_version.as_deref() == Some("0") {
             controller.record.accepts_old_lists = true;
@@ -388,11 +390,6 @@ impl RealController {
     }
 
     fn see_request(&mut self, open: &Open, call: &ApiCall, request: &Request) {
-        if call.resource == "secrets"
-            && let Some(body) = &call.body
-        {
-            self.record.secrets.see_body(body);
-        }
         if let Some(write) = &open.write {
             let is_latest = self.record.late_write.as_ref().is_none_or(|(_, silence)| *silence < self.quiet.silence);
             if is_latest {

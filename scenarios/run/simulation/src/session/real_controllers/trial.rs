@@ -14,7 +14,6 @@ use wavetank_engine::process::Process;
 use wavetank_engine::protocol::request::{Request, Verb};
 
 use super::requests::RIVAL_ANNOTATION;
-use super::secrets::SeenSecrets;
 use super::{FinalObject, RealController, SECOND, SKIP, Setback, Step, Supervisor, TrialRecord};
 use crate::session::process::Program;
 use crate::session::{Nanos, ProcessId};
@@ -61,7 +60,6 @@ pub(super) struct RunningTrial {
     revision: u64,
     /// For each key of etcd, the UID of its latest object and the number of creations.
     creations: BTreeMap<String, (String, usize)>,
-    secrets: SeenSecrets,
 }
 
 struct RunningStep {
@@ -79,10 +77,8 @@ fn read_uid(object: &Object) -> String {
 impl RunningTrial {
     pub fn new(trial: Trial, world: &World) -> Self {
         let mut creations = BTreeMap::new();
-        let mut secrets = SeenSecrets::default();
         world.each_stored(&mut |key, object, _| {
             creations.insert(key.to_owned(), (read_uid(object), 0));
-            secrets.see_object(object);
         });
         RunningTrial {
             trial,
@@ -101,7 +97,6 @@ impl RunningTrial {
             commanded: world.now(),
             revision: world.revision(),
             creations,
-            secrets,
         }
     }
 
@@ -157,7 +152,6 @@ impl RunningTrial {
             }
             self.changed = world.now();
             let Some(object) = object else { return };
-            self.secrets.see_object(object);
             for controller in all.iter_mut().filter(|it| it.record.reads.polls(object.kind().plural())) {
                 controller.quiet.see_news();
             }
@@ -227,7 +221,6 @@ impl Supervisor<'_> {
         let reads = reads.map(|(process, began)| self.describe_command(*process, *began));
         record.failed_reads = reads.filter(|read| read.error.is_some()).collect();
         record.objects = trial.list_objects(&self.session.world);
-        record.secrets.values.extend(trial.secrets.values);
         Some(TrialRecord { setback: trial.setback, ..record })
     }
 
@@ -279,9 +272,6 @@ impl Supervisor<'_> {
     pub(in crate::session) fn see_request_of_command(&mut self, process: ProcessId, request: &Request) {
         if matches!(request.verb, Verb::Get | Verb::List | Verb::Watch) || Write::is_routine(request.kind.plural()) {
             return;
-        }
-        if let Some(trial) = self.session.real_controllers.state.as_mut().and_then(|state| state.trial.as_mut()) {
-            trial.secrets.see_request(request);
         }
         self.with_trial(|supervisor, trial, controller| {
             let now = supervisor.session.now();

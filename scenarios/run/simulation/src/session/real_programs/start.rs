@@ -13,6 +13,7 @@ use wavetank_engine::trace::{Note, What};
 
 use super::live::Live;
 use super::{CALLERS, MILLISECOND, NUMBERS, Running, Source, Started};
+use crate::commands::{describe, write_as_typed};
 use crate::session::workstation::Invocation;
 use crate::session::{CallId, Session};
 
@@ -23,7 +24,7 @@ impl Session {
         request: u64,
         name: &str,
         arguments: &[String],
-        Invocation { stdin, env, cwd }: Invocation,
+        Invocation { stdin, env, cwd, typed: typed_words }: Invocation,
     ) {
         let mut hosts = self.expect_hosts();
         let files = hosts.program_files(&cwd);
@@ -46,8 +47,9 @@ impl Session {
         };
         let key = self.take_program_key();
         let agent = Agent::real_program(self.real_programs.started);
-        let described = Arc::new(crate::commands::describe(name, arguments));
-        let what = What::Command { line: command.line().into(), command: described };
+        let arguments = write_as_typed(&describe(name, arguments), arguments, &typed_words);
+        let shown = Command { arguments, ..command.clone() };
+        let what = What::Command { line: shown.line().into(), command: Arc::new(describe(name, &shown.arguments)) };
         let record = self.world.note(RecordId(0), Note::new(agent, what));
         self.world.cut_traffic_results();
 

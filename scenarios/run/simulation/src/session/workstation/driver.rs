@@ -8,7 +8,7 @@ use container_data::load::{Answer, Call};
 use etcdctl::Tool;
 use inputs::files::decode_marked;
 use kubectl::SavedFile;
-use wavetank_engine::container::{NetError, Reply, Request};
+use wavetank_engine::container::{NetError, Reply, Request, TypedWord};
 
 use super::clients::{Caller, Client, ClientIo, from_environment, lacks_certificate};
 use super::editors;
@@ -32,6 +32,8 @@ pub(in crate::session) struct Invocation {
     pub stdin: Option<Vec<u8>>,
     pub env: Vec<(String, String)>,
     pub cwd: String,
+    /// Empty for a program in a container.
+    pub typed: Vec<TypedWord>,
 }
 
 impl Invocation {
@@ -204,7 +206,12 @@ impl Session {
             Request::Program { argv, stdin, env, cwd } => {
                 let (path, args) = argv.split_first().map_or(("", &[][..]), |(path, args)| (path, args));
                 let name = path.rsplit('/').next().unwrap_or(path);
-                let invocation = Invocation { stdin, env, cwd };
+                let process = match (caller, &self.workstation) {
+                    (Caller::Program(id), Some(station)) => station.machine.caller(id),
+                    _ => None,
+                };
+                let typed = process.map(|process| process.typed_words.clone()).unwrap_or_default();
+                let invocation = Invocation { stdin, env, cwd, typed };
 
                 if let Caller::Program(id) = caller
                     && self.is_real_program(name)
@@ -283,7 +290,7 @@ impl Session {
 
     /// Starts a client, or replies that there is no such program.
     fn start_client(&mut self, caller: Caller, name: &str, args: &[String], invocation: Invocation) {
-        let Invocation { stdin, env, cwd } = invocation;
+        let Invocation { stdin, env, cwd, typed } = invocation;
         // What is not text, such as an archive for `kubectl exec`, keeps its line ends.
         let stdin = stdin.map(|bytes| decode_marked(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()));
 
@@ -297,7 +304,7 @@ impl Session {
                 let mut words = from_environment(&env, args);
                 words.extend_from_slice(args);
                 // It reads the files of its machine.
-                let process = self.start_kubectl_with(words, stdin, SavedFiles::default());
+                let process = self.start_kubectl_with(words, &typed, stdin, SavedFiles::default());
                 self.client_io().assume_urls(caller, args);
                 self.client_io().add(process, caller, cwd);
                 return self.client_io().set_up_kubectl(process, caller, files);
@@ -308,9 +315,9 @@ impl Session {
                 {
                     hosts.note_without_tls("etcdctl");
                 }
-                self.start_etcdctl(Tool::Etcdctl, args.to_vec(), stdin, env)
+                self.start_typed_etcdctl(Tool::Etcdctl, args.to_vec(), &typed, stdin, env)
             }
-            "etcdutl" => self.start_etcdctl(Tool::Etcdutl, args.to_vec(), stdin, env),
+            "etcdutl" => self.start_typed_etcdctl(Tool::Etcdutl, args.to_vec(), &typed, stdin, env),
             _ => {
                 if matches!(caller, Caller::Program(_)) {
                     // The program prints its own notice.
@@ -378,7 +385,7 @@ impl Session {
             return self.reply_to_machine(request, reply);
         };
 
-        let process = self.start_kubectl_with(words, stdin, SavedFiles::default());
+        let process = self.start_kubectl_with(words, &[], stdin, SavedFiles::default());
         self.clients.insert(process, Client::of_tool(request, rest));
     }
 
