@@ -75,9 +75,10 @@ impl ControllerArgs {
         Ok(Some(Permit { given, setup, ..self.allowed.permit() }))
     }
 
-    /// The flags as they are typed in a shell.
-    pub(super) fn list_flags(&self) -> Vec<String> {
-        let controller = self.controller.iter().map(|command| format!("--controller {}", word(command)));
+    /// The flags as they are typed in a shell. `shortened` takes the place of the controller's command.
+    pub(super) fn list_flags(&self, shortened: Option<&String>) -> Vec<String> {
+        let controller =
+            shortened.or(self.controller.as_ref()).into_iter().map(|command| format!("--controller {}", word(command)));
         let setup = self.setup.iter().map(|path| format!("--setup {}", path_word(path)));
         let account = self.service_account.iter().map(|it| format!("--service-account {}/{}", it.namespace, it.name));
         let allowed = self.allowed.allow_controller.iter().map(|it| format!("--allow-controller {}", word(it)));

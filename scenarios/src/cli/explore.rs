@@ -24,6 +24,7 @@ use super::controllers::ControllerArgs;
 use super::error::{CommandError, CommandResult};
 use super::run::read_profile;
 use super::run::{clock, horizon, seed};
+use super::shell_words::word;
 use super::terminal::progress;
 use super::threads::{jobs, pool};
 use super::{CRASHED, FAILED, FINE, assignment, print, print_json, signals};
@@ -197,11 +198,12 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
     }
     bar.finish_and_clear();
     let mut attempts = AttemptFiles::new();
-    let files = scripts::write(&found, &mut findings, &mut attempts, script, place)?;
+    let files = scripts::write(&found, &mut findings, &mut attempts, script, place, prepared.mask())?;
     if args.json {
         print_json(&report::json(&script.name, &found, &findings, &attempts));
     } else {
-        print(&report::text(&found, &findings, &attempts, &flags(args)));
+        let flags = flags(args) + &write_settings(prepared.private_settings());
+        print(&report::text(&found, &findings, &attempts, &flags));
     }
     let code = match (&found.crashed, found.has_passed()) {
         (Some(_), _) => CRASHED,
@@ -224,4 +226,8 @@ fn flags(args: &ExploreArgs) -> String {
     let until = args.until.map(|until| format!(" --until {}", duration::text(until)));
     let limits = args.limit.iter().map(|limit| format!(" --limit {limit}"));
     until.into_iter().chain(limits).collect()
+}
+
+fn write_settings(settings: &[(String, String)]) -> String {
+    settings.iter().map(|(name, value)| format!(" --set {}", word(&format!("{name}={value}")))).collect()
 }

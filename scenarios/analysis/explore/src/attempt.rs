@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use inputs::files::UserFiles;
+use private_text::Mask;
 use script::experiment::{Experiment, Site};
 use script::variation::{CallRecord, Disturbance, Pause, Variation};
 use script::{FailedCheck, Judgement, Options, Place, Purpose, Run, Script, Steps, Unwatched};
@@ -40,6 +41,7 @@ pub(super) struct Attempt {
     pub failed_commands: Vec<usize>,
     /// Whether the cluster has `only: "scheduler"`.
     pub has_only_scheduler: bool,
+    pub mask: Mask,
 }
 
 /// A request that changes an object arrives at the API server.
@@ -126,6 +128,7 @@ impl Runner {
 impl Attempt {
     fn of(run: Run) -> Attempt {
         let judgement = run.judge(Purpose::Test);
+        let mask = run.mask().clone();
         let results = run.checks.passed + run.checks.failed.len() as u64;
         let mut failed: Vec<FailedCheck> = Vec::new();
         // After a panic, neither the cluster nor what was found in it can be trusted.
@@ -151,6 +154,7 @@ impl Attempt {
             steps: run.steps,
             failed_commands,
             has_only_scheduler: session.is_some_and(|session| session.world().setup().only_scheduler),
+            mask,
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use private_text::Mask;
 use rayon::prelude::*;
 use script::{FailedCheck, Judgement, Mistake, MistakeKind, Mistakes, Options, Place, Script};
 
@@ -82,6 +83,17 @@ pub struct Prepared {
     written: Attempt,
 }
 
+impl Prepared {
+    pub fn mask(&self) -> &Mask {
+        &self.written.mask
+    }
+
+    /// The settings that are not in the text of the attempts.
+    pub fn private_settings(&self) -> &[(String, String)] {
+        &self.runner.options.settings
+    }
+}
+
 /// Why a script cannot be explored.
 #[derive(Debug, thiserror::Error)]
 pub enum PrepareError {
@@ -99,7 +111,7 @@ pub enum PrepareError {
 }
 
 /// Runs a script as it is written. Returns it with the settings and the profile of the options in its text, and options
-/// without them, so that an attempt needs no flags to be repeated.
+/// without them, so that an attempt needs no flags to be repeated. A private setting stays in the options.
 pub fn prepare(script: &Script, options: &Options) -> Result<Prepared, PrepareError> {
     let mut runner = Runner { script: script.clone(), options: options.clone() };
     let given = Texts { script: script.text.clone(), ..Texts::default() };
@@ -116,8 +128,11 @@ pub fn prepare(script: &Script, options: &Options) -> Result<Prepared, PrepareEr
     }
 
     let source = Source::new(&script.name, &given, &written.calls, Vec::new());
-    let texts = source.written_out(&options.settings, options.overrides.profile.as_deref());
-    (runner.options.settings, runner.options.overrides.profile) = (Vec::new(), None);
+    let is_private =
+        |name: &String| options.settings.iter().any(|(own, value)| own == name && written.mask.hide(value) != *value);
+    let (private, public): (Vec<_>, Vec<_>) = options.settings.iter().cloned().partition(|(name, _)| is_private(name));
+    let texts = source.written_out(&public, options.overrides.profile.as_deref());
+    (runner.options.settings, runner.options.overrides.profile) = (private, None);
     if texts != given {
         // The calls have other places now.
         (written, writes) = runner.run_with_writes(&texts);

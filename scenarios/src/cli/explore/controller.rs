@@ -2,24 +2,25 @@
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
-use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use artifacts::writer::Audience;
 use artifacts::{Output, Place, Source};
 use clap::Args;
 use explore::controller::{
-    Admission, Baseline, BaselineError, FaultGroup, Redactor, Subject, Tried, Verdict, group_findings, report,
+    Admission, Baseline, BaselineError, FaultGroup, Subject, Tried, Verdict, group_findings, report,
 };
 use indicatif::ProgressBar;
 use inputs::real_controllers::{ControllerFault, Permit, Times};
+use private_text::Mask;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use regex::Regex;
 use script::{Options, Script};
 use simulation::duration;
 
 use super::diagram::draw_diagram;
-use super::{ExploreArgs, flags, time};
+use super::{ExploreArgs, flags, time, write_settings};
 use crate::cli::controllers::read_date;
 use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::shell_words::{path_word, word};
@@ -110,11 +111,16 @@ pub(super) fn explore(
         Err(error) => return interrupted.map_or_else(|| Err(explain(&error)), Ok),
     };
 
-    let mut findings = group_findings(&baseline, &tried, |fault| write_command(args, fault, &baseline.redactor));
-    let written = write_files((&baseline, &tried), &mut findings, workload, place)?;
+    let mask = Mask::union(tried.iter().map(|it| &it.mask).chain([&baseline.mask]));
+    let audience = Audience::Others(mask);
+    let mut findings = group_findings(&baseline, &tried, |fault| write_command(args, permit, fault, &audience));
+    let written = write_files((&baseline, &tried), &mut findings, workload, place, audience)?;
     if args.json {
         print_json(&report::json(&workload.name, &baseline, &tried, &findings));
     } else {
+        for case in findings.iter_mut().flat_map(|finding| &mut finding.cases) {
+            case.command = write_command(args, permit, case.fault, &Audience::Author);
+        }
         print(&report::text(&baseline, &tried, &findings, times));
     }
 
@@ -169,12 +175,18 @@ fn explain(error: &BaselineError) -> CommandError {
     }
 }
 
-fn write_command(args: &ExploreArgs, fault: &ControllerFault, redactor: &Redactor) -> String {
-    let mut words = vec![format!("wavetank explore {}{}", path_word(&args.script), flags(args))];
-    let settings = args.set.iter().map(|(name, value)| format!("--set {}", word(&format!("{name}={value}"))));
-    for flag in args.controllers.list_flags().into_iter().chain(settings) {
-        words.push(redact_flag(flag, redactor));
+/// Others get only the program of `--controller`, because its arguments may have a password.
+fn write_command(args: &ExploreArgs, permit: &Permit, fault: &ControllerFault, audience: &Audience) -> String {
+    let mut settings = args.set.clone();
+    let mut shortened = None;
+    if let Audience::Others(mask) = audience {
+        settings.iter_mut().for_each(|(_, value)| *value = mask.hide(value));
+        let given = permit.given.as_ref().filter(|given| given.words.len() > 1);
+        shortened = given.map(|given| format!("{} …", given.words[0]));
     }
+    let mut words =
+        vec![format!("wavetank explore {}{}{}", path_word(&args.script), flags(args), write_settings(&settings))];
+    words.extend(args.controllers.list_flags(shortened.as_ref()));
     words.extend(args.profile.iter().map(|profile| format!("--profile {}", word(profile))));
     words.extend((args.seed != 0).then(|| format!("--seed {}", args.seed)));
     words.extend(args.jobs.map(|jobs| format!("--jobs {jobs}")));
@@ -187,29 +199,23 @@ fn write_command(args: &ExploreArgs, fault: &ControllerFault, redactor: &Redacto
     words.join(" ")
 }
 
-/// Hides the values of Secrets in a flag. The name of a file is no leak, and the command would not run without it.
-fn redact_flag(flag: String, redactor: &Redactor) -> String {
-    let words = flag.split(' ').filter(|word| !Path::new(word.trim_matches('\'')).exists());
-    let without_files = Vec::from_iter(words).join(" ");
-    if redactor.redact(&without_files) == without_files { flag } else { redactor.redact(&flag) }
-}
-
 /// Returns the exit code.
 fn write_files(
     (baseline, tried): (&Baseline, &[Tried]),
     findings: &mut [FaultGroup<'_>],
     workload: &Script,
     place: &Place,
+    audience: Audience,
 ) -> CommandResult {
     let folder = place.choose(&FILES);
-    let mut output = Output::open(place, FILES)?;
+    let mut output = Output::open(place, FILES, audience)?;
     for (number, finding) in (1..).zip(findings.iter_mut()) {
         let mut add = |ending: &str, content: &[u8]| {
             let name = format!("finding-{number}.{ending}");
             output.add(&name, |out| out.write_all(content));
             folder.join(name)
         };
-        finding.diagram = draw_diagram(&finding.cases[0], baseline).map(|svg| add("svg", &svg));
+        finding.diagram = draw_diagram(&finding.cases[0]).map(|svg| add("svg", &svg));
         let printed = Some(&finding.cases[0].ran.record.output).filter(|printed| !printed.is_empty());
         finding.output = printed.map(|printed| add("log", printed.as_bytes()));
     }
@@ -234,7 +240,7 @@ fn make_junit(workload: &str, baseline: &Baseline, tried: &[Tried], findings: &[
     }
 
     let mut suite = TestSuite::new("wavetank explore");
-    for Tried { fault, verdict } in tried {
+    for Tried { fault, verdict, .. } in tried {
         let mut status = match verdict {
             Verdict::Harmless | Verdict::Recovered => TestCaseStatus::success(),
             Verdict::Finding(..) => TestCaseStatus::non_success(NonSuccessKind::Failure),

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use artifacts::writer::Audience;
 use artifacts::{Output, Place, Source, relative};
 use explore::report::{AttemptFiles, FailureReport, MAX_INCIDENTS};
 use explore::{Search, Texts};
-use inputs::files::{InputRecord, PROJECT_FILE, UserFiles};
+use inputs::files::{InputRecord, PROJECT_FILE, Refusal, UserFiles};
+use private_text::Mask;
 use script::Script;
 use sweep::copy::{Copies, Secrets};
 
@@ -49,6 +51,7 @@ pub(super) fn write(
     attempts: &mut AttemptFiles,
     script: &Script,
     place: &Place,
+    mask: &Mask,
 ) -> CommandResult {
     let scripts = list_scripts(search, findings);
     if scripts.is_empty() {
@@ -56,7 +59,7 @@ pub(super) fn write(
     }
     let copies = Copies::of_inputs(script, &InputRecord::command_inputs());
     let needs_project = needs_own_project(script, &copies, &place.choose(&EXPLORE));
-    let mut output = Output::open(place, EXPLORE)?;
+    let mut output = Output::open(place, EXPLORE, Audience::Others(mask.clone()))?;
 
     // A module keeps its name, so a script with changed modules needs a folder of its own.
     let mut folders: BTreeMap<String, &Texts> = BTreeMap::new();
@@ -74,7 +77,7 @@ pub(super) fn write(
         for (name, file) in copies.files.iter().filter(|(name, _)| !own.contains(*name)) {
             let content = modules.get(name).copied().unwrap_or(&file.content[..]);
             let path = format!("{folder}{name}");
-            output.add(&path, |out| out.write_all(content));
+            output.add_unmasked(&path, |out| out.write_all(content));
             if file.executable {
                 output.make_executable(&path);
             }
@@ -85,7 +88,12 @@ pub(super) fn write(
             });
         }
     }
-    copies.problems.iter().for_each(|problem| output.lacks(&problem.name, &problem.why));
+    for problem in &copies.problems {
+        match problem.why {
+            Refusal::Ignored => write_stderr(&format!("note: {problem}")),
+            _ => output.lacks(&problem.name, &problem.why),
+        }
+    }
     for name in copies.with(Secrets::Removed) {
         write_stderr(&format!("note: the copy of {name} has no values of Secrets"));
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inputs::real_controllers::ControllerFault;
+use private_text::Mask;
 use rayon::prelude::*;
 use regex::Regex;
 use script::{FailedCheck, Report};
@@ -12,7 +13,6 @@ use simulation::session::real_controllers::{Setback, Step, TrialRecord};
 use super::differences::{Difference, Usual};
 use super::objects::{self, Names};
 use super::renewals::Renewals;
-use super::secrets::Redactor;
 use super::{Ran, Subject};
 
 /// One more run waits longer at the end, to show whether the others have ended too early.
@@ -28,7 +28,7 @@ pub struct Baseline {
     pub not_compared: Vec<NotCompared>,
     pub(super) usual: Usual,
     pub(super) left_out: Vec<String>,
-    pub redactor: Redactor,
+    pub mask: Mask,
 }
 
 /// A step whose result is not compared, or only in part.
@@ -87,18 +87,17 @@ impl Baseline {
             let ran = subject.run(None, subject.seed.wrapping_add(number), number == QUICK_RUNS);
             let ran = ran.ok_or(BaselineError::Interrupted)?;
             show_progress();
-            let redactor = Redactor::new([&ran.record]);
-            ran.check().map_err(|error| redactor.redact_error(error))
+            ran.check()
         };
         let first = run(0)?;
-        let others: Result<Vec<Ran>, _> =
-            (1..Baseline::RUNS as usize).into_par_iter().map(|it| run(it as u64)).collect();
+        let others: Vec<Ran> =
+            (1..Baseline::RUNS as usize).into_par_iter().map(|it| run(it as u64)).collect::<Result<_, _>>()?;
+        let mask = Mask::union(others.iter().chain([&first]).map(|ran| &ran.mask));
         let records: Vec<TrialRecord> =
-            [first.record].into_iter().chain(others?.into_iter().map(|it| it.record)).collect();
+            [first.record].into_iter().chain(others.into_iter().map(|it| it.record)).collect();
         let (patient, quick) = records.split_last().expect("there are runs");
-        let redactor = Redactor::new(&records);
         if patient.writes.is_empty() {
-            return Err(redactor.redact_error(BaselineError::NoWrite(patient.clone().into())));
+            return Err(BaselineError::NoWrite(patient.clone().into()));
         }
 
         let names = Names::learn(&records);
@@ -108,12 +107,12 @@ impl Baseline {
             let usual = Usual::learn(&all);
             usual.unstable.first().cloned().map_or(Ok(usual), Err)
         };
-        let differs = |object| redactor.redact_error(BaselineError::Differs(object, patient.clone().into()));
+        let differs = |object| BaselineError::Differs(object, patient.clone().into());
         let late =
             learn(quick).map_err(differs)?.compare(&objects::describe(&patient.objects, &names, subject.ignored));
         let has_slept = patient.late_write.as_ref().is_some_and(|(_, silence)| *silence >= subject.times.quiet);
         if let Some(difference) = late.into_iter().next().filter(|_| has_slept) {
-            return Err(redactor.redact_error(BaselineError::EndsLater(difference, patient.clone().into())));
+            return Err(BaselineError::EndsLater(difference, patient.clone().into()));
         }
         let renewals = Renewals::learn(&records, &names, subject.ignored);
         let not_compared = list_not_compared(&records, &names, subject.ignored);
@@ -124,13 +123,8 @@ impl Baseline {
             records,
             names,
             left_out: first.left_out,
-            redactor,
+            mask,
         })
-    }
-
-    /// Also knows the values that only this run has had, such as its random passwords.
-    pub fn make_redactor(&self, ran: &Ran) -> Redactor {
-        Redactor::new(self.records.iter().chain([&ran.record]))
     }
 
     pub(super) fn first(&self) -> &TrialRecord {

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use private_text::Mask;
+
 use super::objects::{Group, Objects};
 
 /// A longer value is cut in messages. [characters]
@@ -210,6 +212,20 @@ impl Difference {
         (self.subject(), what, path)
     }
 
+    /// Hides private text before a message cuts it.
+    pub(super) fn hide(&mut self, mask: &Mask) {
+        match self {
+            Difference::Before(_, difference) => difference.hide(mask),
+            Difference::Field { usual, found, .. } => {
+                usual.iter_mut().chain(found).for_each(|value| *value = mask.hide(value));
+            }
+            Difference::Expectation { message, .. }
+            | Difference::Script { message, .. }
+            | Difference::Step { error: message, .. } => *message = mask.hide(message),
+            _ => {}
+        }
+    }
+
     pub(super) fn is_of_status(&self) -> bool {
         match self {
             Difference::Before(_, difference) => difference.is_of_status(),
@@ -243,8 +259,17 @@ impl fmt::Display for Difference {
             Difference::NotRenewed { object, path, step } => {
                 write!(f, "{object} {path} was not renewed after step {step}")
             }
+            Difference::Field { object, path, usual, found }
+                if object.starts_with("secrets/") && path.starts_with("data.") =>
+            {
+                match (usual, found) {
+                    (Some(_), Some(_)) => write!(f, "{object} has another value in {path}"),
+                    (Some(_), None) => write!(f, "{object} lacks {path}"),
+                    (None, _) => write!(f, "{object} also has {path}"),
+                }
+            }
             Difference::Field { object, path, usual, found } => match (usual.as_deref(), found.as_deref()) {
-                // They differ only in the value of a Secret.
+                // They differ only in private text.
                 (Some(usual), Some(found)) if usual == found => {
                     write!(f, "{object} has another value in {path}: {}", quote(found))
                 }

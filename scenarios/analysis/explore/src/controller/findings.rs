@@ -37,7 +37,7 @@ pub fn group_findings<'a>(
     let mut findings: Vec<FaultGroup<'a>> = Vec::new();
     let mut by_harms = BTreeMap::new();
     let mut by_write = BTreeMap::new();
-    for Tried { fault, verdict } in tried {
+    for Tried { fault, verdict, .. } in tried {
         let Verdict::Finding(differences, ran) = verdict else { continue };
         let harms: BTreeSet<_> = differences.iter().map(Difference::harm).collect();
         let made = count_writes(&ran.record);

@@ -4,7 +4,7 @@
 //! * `admission` – how many runs work at once.
 //! * `objects` – final objects in a form that can be compared; `differences` – the comparison.
 //! * `renewals` – what each step replaces; `findings` – the harmful faults, grouped.
-//! * [`report`] – the result as text and JSON; `secrets` – what it must not show.
+//! * [`report`] – the result as text and JSON.
 
 mod admission;
 mod baseline;
@@ -14,10 +14,10 @@ mod findings;
 mod objects;
 mod renewals;
 pub mod report;
-mod secrets;
 
 use inputs::files::UserFiles;
 use inputs::real_controllers::{ControllerFault, Permit, Times, Trial};
+use private_text::{Mask, Origins};
 use rayon::prelude::*;
 use regex::Regex;
 use script::page::LeftOut;
@@ -29,7 +29,6 @@ pub use self::admission::Admission;
 pub use self::baseline::{Baseline, BaselineError, NotCompared};
 pub use self::differences::Difference;
 pub use self::findings::{Case, FaultGroup, group_findings};
-pub use self::secrets::Redactor;
 
 /// What is explored, and how.
 pub struct Subject<'a> {
@@ -60,6 +59,7 @@ pub struct Ran {
     /// `None` if the script has made no cluster.
     pub session: Option<Session>,
     has_controller: bool,
+    mask: Mask,
 }
 
 pub enum Verdict {
@@ -79,6 +79,8 @@ pub enum Verdict {
 pub struct Tried {
     pub fault: ControllerFault,
     pub verdict: Verdict,
+    /// The private text of its last run, such as that run's random passwords.
+    pub mask: Mask,
 }
 
 impl Subject<'_> {
@@ -105,6 +107,14 @@ impl Subject<'_> {
             session.set_interrupt(options.interrupt.clone());
             Supervisor::of(session).finish_trial()
         });
+
+        // The controller may have written further Secrets since the end of the script.
+        let mut origins = Origins::new();
+        origins.add_published(&self.workload.text);
+        run.session.iter().filter(|_| !has_crashed).for_each(|session| session.describe_origins(&mut origins));
+        let mask = Mask::union([run.mask(), &origins.make_mask()]);
+        run.session.iter_mut().for_each(|session| session.set_mask(mask.clone()));
+
         let outcomes = run.page.iter().flat_map(|page| page.outcomes.values());
         let failed =
             run.notices.failed.iter().map(|it| format!("`{}` fails: {} ({})", it.command, it.message, it.place));
@@ -124,6 +134,7 @@ impl Subject<'_> {
             end,
             left_out: outcomes.filter(|it| it.skipped.is_some()).map(|it| it.command.clone()).collect(),
             session: run.session,
+            mask,
         }
     }
 
@@ -139,24 +150,35 @@ impl Subject<'_> {
         show: impl Fn(&Tried) + Sync,
     ) -> Vec<Tried> {
         let tried = faults.into_par_iter().with_max_len(1).map(|fault| {
-            let verdict = match self.judge(baseline, &fault, false) {
-                Verdict::Finding(..) => match self.judge(baseline, &fault, true) {
-                    Verdict::Harmless | Verdict::NotReached => Verdict::Recovered,
-                    repeated => repeated,
-                },
-                other => other,
-            };
-            Tried { fault, verdict }
+            let first = self.judge(baseline, fault, false);
+            if !matches!(first.verdict, Verdict::Finding(..)) {
+                return first;
+            }
+            let mut repeated = self.judge(baseline, first.fault, true);
+            if matches!(repeated.verdict, Verdict::Harmless | Verdict::NotReached) {
+                repeated.verdict = Verdict::Recovered;
+            }
+            repeated
         });
         tried.inspect(|tried| show(tried)).collect()
     }
 
-    fn judge(&self, baseline: &Baseline, fault: &ControllerFault, is_patient: bool) -> Verdict {
-        let Some(ran) = self.run(Some(fault), self.seed, is_patient) else { return Verdict::Interrupted };
-        let redactor = baseline.make_redactor(&ran);
+    fn judge(&self, baseline: &Baseline, fault: ControllerFault, is_patient: bool) -> Tried {
+        let Some(ran) = self.run(Some(&fault), self.seed, is_patient) else {
+            return Tried { fault, verdict: Verdict::Interrupted, mask: Mask::NONE };
+        };
+        let mask = Mask::union([&baseline.mask, &ran.mask]);
+        // Runs are compared with the real values first.
         let mut verdict = self.compare(baseline, ran);
-        redactor.redact_verdict(&mut verdict);
-        verdict
+        match &mut verdict {
+            Verdict::Finding(differences, ran) => {
+                differences.iter_mut().for_each(|difference| difference.hide(&mask));
+                ran.record.output = mask.hide(&ran.record.output);
+            }
+            Verdict::Impossible(failure) => failure.hide(&mask),
+            _ => {}
+        }
+        Tried { fault, verdict, mask }
     }
 
     fn compare(&self, baseline: &Baseline, ran: Ran) -> Verdict {

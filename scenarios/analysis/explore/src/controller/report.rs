@@ -25,7 +25,8 @@ impl Case<'_> {
         let log = merge_log(&self.ran.record);
         let fault_period = self.ran.record.fault_period;
         let place = log.partition_point(|(at, _)| fault_period.is_some_and(|(began, _)| *at < began));
-        log[place.saturating_sub(BEFORE)..log.len().min(place + AFTER)].to_vec()
+        let around = &log[place.saturating_sub(BEFORE)..log.len().min(place + AFTER)];
+        around.iter().map(|(at, line)| (*at, self.ran.mask.hide(line))).collect()
     }
 
     pub fn title(&self) -> String {
@@ -123,12 +124,11 @@ impl Verdict {
 }
 
 fn describe_baseline(baseline: &Baseline) -> String {
-    let redact = |text: &String| baseline.redactor.redact(text);
     let steps = (1..).zip(baseline.steps()).map(|(number, step)| match &step.error {
-        Some(error) => format!("{number}. {} (fails without a fault too: {})", redact(&step.line), redact(error)),
-        None => format!("{number}. {}", redact(&step.line)),
+        Some(error) => format!("{number}. {} (fails without a fault too: {error})", step.line),
+        None => format!("{number}. {}", step.line),
     });
-    let varying = baseline.usual.varying.keys().map(|(object, path)| format!("{object} {}", redact(path)));
+    let varying = baseline.usual.varying.keys().map(|(object, path)| format!("{object} {path}"));
     let writes = baseline.first().writes.len();
     let objects = baseline.usual.count_objects();
     let heading =
@@ -137,7 +137,7 @@ fn describe_baseline(baseline: &Baseline) -> String {
     let restarts = (exits > 0).then(|| format!("{exits}, because the controller has exited"));
     let sections = [
         ("steps", steps.collect()),
-        ("left out", baseline.left_out.iter().map(redact).collect()),
+        ("left out", baseline.left_out.clone()),
         ("forbidden", baseline.first().forbidden.iter().cloned().collect()),
         ("restarts", Vec::from_iter(restarts)),
         ("not checked", varying.collect()),
@@ -152,7 +152,7 @@ pub fn text(baseline: &Baseline, tried: &[Tried], findings: &[FaultGroup<'_>], t
     }
 
     let mut unjudged: Vec<(String, &Verdict, Vec<String>)> = Vec::new();
-    for (why, Tried { fault, verdict }) in tried.iter().filter_map(|it| Some((it.verdict.explain()?, it))) {
+    for (why, Tried { fault, verdict, .. }) in tried.iter().filter_map(|it| Some((it.verdict.explain()?, it))) {
         match unjudged.iter_mut().find(|known| known.0 == why) {
             Some(known) => known.2.push(fault.to_string()),
             None => unjudged.push((why, verdict, vec![fault.to_string()])),
@@ -210,13 +210,9 @@ fn describe_difference(difference: &Difference) -> Value {
 }
 
 pub fn json(workload: &str, baseline: &Baseline, tried: &[Tried], findings: &[FaultGroup<'_>]) -> Value {
-    let varying = baseline
-        .usual
-        .varying
-        .keys()
-        .map(|(object, path)| json!({"object": object, "field": baseline.redactor.redact(path)}));
+    let varying = baseline.usual.varying.keys().map(|(object, path)| json!({"object": object, "field": path}));
     let not_compared = baseline.not_compared.iter().map(|it| json!({"step": it.step, "reason": it.reason}));
-    let faults = tried.iter().map(|Tried { fault, verdict }| {
+    let faults = tried.iter().map(|Tried { fault, verdict, .. }| {
         let differences = match verdict {
             Verdict::Finding(differences, _) => differences.iter().map(describe_difference).collect(),
             _ => Vec::new(),
@@ -242,7 +238,7 @@ pub fn json(workload: &str, baseline: &Baseline, tried: &[Tried], findings: &[Fa
     });
     json!({
         "script": workload,
-        "steps": baseline.steps().iter().map(|step| baseline.redactor.redact(&step.line)).collect::<Vec<_>>(),
+        "steps": baseline.steps().iter().map(|step| baseline.mask.hide(&step.line)).collect::<Vec<_>>(),
         "varies": varying.collect::<Vec<_>>(),
         "not_compared": not_compared.collect::<Vec<_>>(),
         "faults": faults.collect::<Vec<_>>(),
