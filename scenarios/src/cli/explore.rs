@@ -202,7 +202,7 @@ fn explored(args: &ExploreArgs, script: &Script, options: &Options, place: &Plac
     if args.json {
         print_json(&report::json(&script.name, &found, &findings, &attempts));
     } else {
-        let flags = flags(args) + &write_settings(prepared.private_settings());
+        let flags = format!("{}{}", flags(args), write_settings(prepared.private_settings()));
         print(&report::text(&found, &findings, &attempts, &flags));
     }
     let code = match (&found.crashed, found.has_passed()) {
