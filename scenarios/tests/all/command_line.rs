@@ -613,7 +613,7 @@ expect(list("secrets").len() < 2, "no order is billed twice");
 #[test]
 fn explore_and_sweep_suggest_a_command_that_fails_for_an_unchecked_command() {
     let folder = Folder::new("explore-unchecked");
-    folder.write("wavetank.toml", "[test]\nseeds = 2\n");
+    folder.write("wavetank.toml", "[test]\nseeds = \"1..2\"\n");
     let script = r#"cluster(#{ nodes: 1, seed: 8 }); kubectl("get pod gone"); expect_eq(nodes().len(), 1);"#;
     folder.write("a.rhai", script);
     for (command, suggested) in [
