@@ -7,7 +7,7 @@ use private_text::Origins;
 use serde_json::Value;
 
 /// It is also valid base64, for a chart that takes its password encoded.
-pub(crate) const STAND_IN: &str = "placeholder0";
+const STAND_IN: &str = "placeholder0";
 
 /// The options of `--set` for the tests.
 #[derive(Default)]

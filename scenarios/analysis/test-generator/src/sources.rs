@@ -12,7 +12,7 @@ use serde_json::Value;
 use simulation::saved_cluster::is_standard_input;
 
 use crate::error::Error;
-use crate::private_values::{PublicSettings, STAND_IN, have_same_names};
+use crate::private_values::{PublicSettings, have_same_names};
 use crate::project::Project;
 use crate::text::{joined, literal};
 
@@ -83,7 +83,7 @@ impl Sources {
                 let again = again.filter(|again| have_same_names(&objects, again));
                 objects = again.ok_or_else(|| Error::PrivateValues(keys.clone()))?;
                 self.notes.push(format!(
-                    "the tests set {keys} to \"{STAND_IN}\", because your value may be private; if others may see it, \
+                    "the tests have a placeholder for --set {keys}, which may be private; if others may see a value, \
                      write it into lib/app.rhai"
                 ));
             }

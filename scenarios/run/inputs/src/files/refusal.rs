@@ -68,7 +68,9 @@ impl fmt::Display for Refusal {
             Refusal::TooMany => f.write_str("the folder has too many files; move the script into a smaller folder"),
             Refusal::Damaged(why) => write!(f, "the values of its Secrets cannot be removed: {why}"),
             Refusal::Ignored => write!(f, "git does not track it, and it may have private text; {NAME}"),
-            Refusal::NoAnswerOfGit(why) => write!(f, "it is not known whether git ignores it ({why}); {NAME}"),
+            Refusal::NoAnswerOfGit(why) => {
+                write!(f, "it is not known whether git ignores it ({}); {NAME}", why.diagnostic().to_line())
+            }
             Refusal::NotText(why) | Refusal::System(why) => f.write_str(why),
         }
     }
