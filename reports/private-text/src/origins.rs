@@ -134,7 +134,15 @@ impl Origins {
     }
 
     fn list_private<'a>(&'a self, texts: &'a BTreeSet<String>) -> impl Iterator<Item = &'a [u8]> {
-        texts.difference(&self.ordinary).map(String::as_bytes).filter(|text| !self.is_published(text))
+        let unknown = texts.difference(&self.ordinary).filter(|text| !self.is_target(text));
+        unknown.map(String::as_bytes).filter(|text| !self.is_published(text))
+    }
+
+    /// Whether a text selects an object by its name, as `deployment/web` and `1 of deployment/web` do.
+    fn is_target(&self, text: &str) -> bool {
+        let Some((start, name)) = text.split_once('/') else { return false };
+        let kind = start.rsplit_once(" of ").map_or(start, |(_, kind)| kind);
+        self.names.contains(name) && kind.chars().all(|c| c.is_ascii_lowercase() || c == '-' || c == '.')
     }
 
     /// Whether a published text has the value as a whole word, plain or in base64.

@@ -112,6 +112,7 @@ fn ordinary_and_published_settings_are_public() {
     for setting in ["5", "0.25", "true", "1m30s", "512Mi", "redis:7.4", "/healthz", "very-high", "Shown7Harbour"] {
         origins.add_setting(setting);
     }
+    origins.add_setting("pod/cache-1");
     origins.add_object(&json!({ "kind": "Secret", "stringData": { "host": "cache-1", "DB_TOKEN": "DB_TOKEN" } }));
     origins.add_secret_body(&json!({ "type": "bootstrap.kubernetes.io/token", "stringData": { "id": "abc123" } }));
     assert_eq!(origins.make_mask(), Mask::NONE);

@@ -30,7 +30,23 @@ fn a_snapshot_hides_a_setting_and_passes_with_another() {
     folder.write("t.rhai", SCRIPT);
     folder.run(&format!("test t.rhai --update --set password={PASSWORD} --set size=5")).ends(0);
 
-    insta::assert_snapshot!(folder.read("t.snapshot"), @"");
+    insta::assert_snapshot!(folder.read("t.snapshot"), @r#"
+    wavetank snapshot 5
+    seed 1, profile laptop
+    set password=(hidden)
+    set size=5
+
+    # log in with (hidden)
+    $ kubectl create configmap login --from-literal=word=(hidden) --from-literal=size=5
+      configmap/login created
+    @ login
+      size: "5"
+      word: (hidden)
+    $ kubectl get configmap login -o jsonpath={.data}
+      {"size":"5","word":"(hidden)"}
+    $ seq 300; echo (hidden)
+    output not stored
+    "#);
     folder.run(&format!("test t.rhai --set password={OTHER} --set size=5")).ends(0);
     folder.run(&format!("test t.rhai --set password={PASSWORD} --set size=6")).ends(1);
 }
@@ -54,6 +70,21 @@ fn only_the_terminal_and_the_recipe_of_a_run_have_a_setting() {
     let mut files = folder.files();
     files.retain(|name| String::from_utf8_lossy(&folder.bytes(name)).contains(PASSWORD));
     assert!(files.len() == 1 && files[0].ends_with("wavetank-run.json"), "{files:?}");
+}
+
+#[test]
+fn settings_that_name_an_object_or_a_process_stay_readable() {
+    let script = r#"cluster(#{ nodes: 1 });
+        kubectl("create deployment web --image=nginx:1.27");
+        kubectl(`scale ${setting("target", "")} --replicas=2`);
+        crash(setting("victim", ""));
+        run_for("1s");"#;
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", script);
+    folder.run("run -q t.rhai --format transcript --set target=deployment/web --set victim=kube-scheduler").ends(0);
+
+    let transcript = folder.read("out/t/transcript.txt");
+    assert!(transcript.contains("scale deployment/web") && transcript.contains("kube-scheduler"), "{transcript}");
 }
 
 #[test]

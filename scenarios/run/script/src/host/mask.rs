@@ -79,6 +79,10 @@ impl Host {
             origins.add_published(&earlier.script.text);
         }
         for session in self.list_sessions() {
+            // A setting may name the process that is to fail.
+            let world = session.world();
+            let processes = Vec::from_iter(world.process_list().map(|process| process.name(world.setup())));
+            origins.add_published(&processes.join(" "));
             session.describe_origins(&mut origins);
         }
         origins.make_mask()
