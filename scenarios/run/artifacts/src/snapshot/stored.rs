@@ -41,7 +41,7 @@ impl Stored {
 
     /// `None` if nothing differs that matters. `now` is the snapshot of `run`, which had the prepared `options`.
     pub fn compare(&self, now: &Snapshot, run: &Run, options: &Options) -> Option<Difference> {
-        let difference = match &self.0 {
+        let mut difference = match &self.0 {
             Content::Current { snapshot, .. } => {
                 let steps =
                     added::leave_out(&snapshot.steps, &rewording::reword(&snapshot.steps, &now.steps, &ByValue));
@@ -49,6 +49,10 @@ impl Stored {
             }
             Content::Older(older) => older.compare(now, run, options),
         };
+        // A password would look like a further change beside the stored `(hidden)`.
+        for text in difference.facts.iter_mut().chain(&mut difference.lines) {
+            *text = run.mask().hide_in_file(text).into_owned();
+        }
         (!difference.facts.is_empty()).then_some(difference)
     }
 
