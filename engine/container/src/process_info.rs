@@ -24,7 +24,7 @@ pub struct ProcessInfo {
     pub hostname: Option<Arc<str>>,
     /// `R`, `S`, `T` or `Z`, as in `ps`.
     pub state: char,
-    /// How the commands that have led to this process were typed, the nearest one last. Empty without a journal.
+    /// How the commands that have led to this process were typed, the nearest one last. Empty without a terminal.
     pub typed_words: Vec<TypedWord>,
     pub(crate) descriptors: BTreeMap<Fd, Descriptor>,
 }

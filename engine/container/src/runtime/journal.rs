@@ -107,10 +107,6 @@ impl Container {
 }
 
 impl System<'_> {
-    pub(crate) fn has_journal(&self) -> bool {
-        self.container.files.entries.is_kept()
-    }
-
     pub(crate) fn note_start(&mut self) {
         if let Some((journal, origin)) = self.container.update_journal(self.pid) {
             journal.with_input.insert(origin);

@@ -70,6 +70,11 @@ impl System<'_> {
         self.container.files.processes.table.get_mut(&self.pid).expect("the process runs")
     }
 
+    /// Whether this process is a shell at a terminal, or descends from one.
+    pub(crate) fn is_typed(&self) -> bool {
+        self.container.processes.get(&self.info().session).is_some_and(|first| first.interactive)
+    }
+
     /// The name under which the program was started, and its arguments.
     pub fn args(&self) -> &[String] {
         &self.info().args

@@ -71,7 +71,7 @@ impl Shell {
             }
             Phase::Words => {
                 pending.argv = std::mem::take(&mut self.state.fields);
-                if system.has_journal() {
+                if !simple.sources.is_empty() && system.is_typed() {
                     pending.typed_words = list_typed_words(simple, &pending.argv, &self.state.field_steps);
                 }
                 0
