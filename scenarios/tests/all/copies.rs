@@ -203,3 +203,18 @@ fn a_sweep_runs_in_a_limited_address_space() {
     let output = shell.args(["-c", line, env!("CARGO_BIN_EXE_wavetank")]).current_dir(&folder.0).output().unwrap();
     assert!(output.status.success(), "{output:?}");
 }
+
+#[test]
+fn explore_leaves_a_private_setting_out_of_its_scripts() {
+    let folder = Folder::new("copies-private-setting");
+    let script = r#"cluster(); let password = setting("password", "none"); let size = setting("size", 1);
+        expect(password == "none" || size == 1, "the defaults");"#;
+    folder.write("e.rhai", script);
+    let explored = folder.run("explore e.rhai --runs 1 --set password=swordfish --set size=3").ends(1);
+    explored.says("smallest.rhai --set password=swordfish\n");
+    for name in ["found.rhai", "smallest.rhai"] {
+        let text = folder.read(&format!("out/e-explored/{name}"));
+        assert!(text.contains("let size = 3;") && !text.contains("swordfish"), "{text}");
+    }
+    folder.run("run out/e-explored/smallest.rhai --set password=swordfish").ends(1).says("the defaults");
+}

@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use private_text::Mask;
 use rayon::prelude::*;
 use script::variation::Role;
 use script::{FailedCheck, Place};
@@ -120,7 +121,7 @@ pub fn shrink(prepared: &Prepared, broken: &Broken, going_on: &mut dyn FnMut(u32
         shrinker.reduce(&mut best, going_on);
     }
     let (smallest, failure) = best;
-    let text = format!("{}{}", comment(&failure), print(&smallest).text);
+    let text = format!("{}{}", comment(&failure, prepared.mask()), print(&smallest).text);
     Some(Smallest { texts: broken.texts.with_script(text), failure, scripts: shrinker.scripts })
 }
 
@@ -129,12 +130,12 @@ pub(super) fn moment(at: Nanos) -> String {
     duration::text(at / 1_000_000 * 1_000_000)
 }
 
-/// The comment at the top of the script.
-fn comment(failure: &FailedCheck) -> String {
-    let remark = failure.message.strip_prefix(&failure.expected).unwrap_or_default();
+/// The comment at the top of the script. It lacks the values if they may have been computed from private text.
+fn comment(failure: &FailedCheck, mask: &Mask) -> String {
+    let remark = failure.message.strip_prefix(&failure.expected).filter(|_| mask.is_empty()).unwrap_or_default();
     let when = remark.strip_prefix(" (broken when ").and_then(|rest| rest.strip_suffix(')'));
     let remark = when.map_or(remark.to_owned(), |when| format!(", when {when}"));
-    format!("// Breaks \"{}\" at {}{remark}.\n", failure.expected, moment(failure.at))
+    format!("// Breaks \"{}\" at {}{remark}.\n", mask.hide(&failure.expected), moment(failure.at))
 }
 
 /// The innermost statement with a token.
