@@ -122,7 +122,7 @@ fn check_lines(with_helm: bool) {
 
         check_audiences(line, &written, outcome);
         check_binary_files(line, &written);
-        check_replacing(line.text, &folder, written);
+        check_replacing(line, &folder, written);
     });
 }
 
@@ -161,8 +161,10 @@ fn check_binary_files(line: &Line, written: &Files) {
 }
 
 /// `folder` is where the line has written these files.
-fn check_replacing(line: &str, folder: &Folder, mut written: Files) {
-    written.retain(|name, _| !INPUTS.contains_key(name) && !name.contains("wavetank-"));
+fn check_replacing(&Line { text: line, exit_code, .. }: &Line, folder: &Folder, mut written: Files) {
+    // The user asks for a new recording as for a named file.
+    written
+        .retain(|name, _| !INPUTS.contains_key(name) && !name.contains("wavetank-") && !name.ends_with(".recording"));
     for named in line.split(' ').filter(|word| word.starts_with("named.")) {
         written.remove(named);
         let linked = folder_with(&INPUTS);
@@ -174,12 +176,16 @@ fn check_replacing(line: &str, folder: &Folder, mut written: Files) {
         return;
     }
 
+    let run_with_foreign = |ending: &str| {
+        let mut all = INPUTS.clone();
+        all.extend(written.keys().filter(|name| name.ends_with(ending)).map(|name| (name.clone(), b"mine\n".to_vec())));
+        run_keeping(&folder_with(&all), line, &all).code
+    };
     // One file that is refused must not hide that a later one would be replaced.
-    let ending = |name: &String| name.rsplit('.').next().unwrap().to_owned();
-    for kind in written.keys().map(ending).collect::<BTreeSet<_>>() {
-        let foreign = written.keys().filter(|name| ending(name) == kind).map(|name| (name.clone(), b"mine\n".to_vec()));
-        let all = INPUTS.clone().into_iter().chain(foreign).collect();
-        run_keeping(&folder_with(&all), line, &all);
+    if run_with_foreign("") != Some(exit_code) {
+        for ending in BTreeSet::from_iter(written.keys().filter_map(|name| name.rsplit('.').next())) {
+            run_with_foreign(ending);
+        }
     }
 
     written.values_mut().for_each(|content| content.insert(0, b'!'));
@@ -221,7 +227,7 @@ fn read_names(words: &str, is_published: bool) -> Vec<Declared> {
     all
 }
 
-/// The repository, with a stored run and a stored part of a sweep.
+/// The repository, with two stored runs and a stored part of a sweep.
 fn make_inputs(mark: &str) -> Files {
     let folder = Folder::outside_of_repositories();
     for file in include_str!("repository.txt").replace("@@", mark).split("\n== ").skip(1) {
@@ -237,6 +243,7 @@ fn make_inputs(mark: &str) -> Files {
         assert!(output.status.success(), "{line}: {output:?}");
     }
 
+    run(&folder, "run short.rhai --set token=@@SetToSelector --format trace --out short", mark).ends(0);
     run(&folder, "run lab.md --format transcript,trace,svg", mark).ends(0);
     run(&folder, "sweep saved.rhai --seeds 1..2 --set password=@@SetToSecret --shard 1/1 --out part", mark).ends(0);
     contents(&folder)
