@@ -318,15 +318,14 @@ fn requests_to_pods_that_hang_are_not_put_down_to_a_link() {
 }
 
 #[test]
-fn the_end_of_a_brief_lack_of_memory_is_the_same_with_each_seed() {
-    let actions = r#"
-        run_for("20s");
-        traffic("service/web", #{ rps: 10 });
-        run_for("10s");
-        mark("fault");
-        during("20s", || demand("deployment/web", #{ memory_per_pod: "500Mi" }));
-        run_for("3m");"#;
-    let (folder, outcome) = record_losses(actions, &write_fragile_application());
-    folder.run("test t.rhai --seeds 4..8").ends(0);
-    insta::assert_snapshot!(outcome, @"");
+fn requests_that_are_lost_after_a_repair_do_not_depend_on_the_seed() {
+    let memory = r#"demand("deployment/web", #{ memory_per_pod: "500Mi" })"#;
+    let probes = r#"health("deployment/web", "readiness", "500")"#;
+    for (length, fault) in [("20s", memory), ("25s", memory), ("2m", probes)] {
+        let start = r#"wait("deployment/web", "rolled out"); run_for("10s"); traffic("service/web", #{ rps: 20 });"#;
+        let actions = format!(r#"{start} during("{length}", || {fault}); run_for("3m");"#);
+        let (folder, outcome) = record_losses(&actions, &write_fragile_application());
+        folder.run("test t.rhai --seeds 4..6").ends(0);
+        assert_eq!(outcome.matches("some requests lost").count(), 1, "{outcome}");
+    }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use wavetank_reports::account::{Nanos, Reason, Service, Workload};
+use wavetank_reports::account::{Nanos, Pods, Reason, Service, Workload};
 
 use super::spans::{self, Span};
 use super::{Facts, Filing, Outcome, SECOND, is_system, obstacles};
@@ -60,14 +60,17 @@ impl Outcome<'_> {
         spans.filter(|(_, span)| span.period.contains(&at)).collect()
     }
 
-    /// The step because of which the Service has no pod at an instant. `None` if no workload of it is down.
+    /// The step in which the outage has begun that leaves a Service without pods at an instant. `None` if no workload
+    /// of it is down.
     pub(super) fn find_step_of_outage(&self, service: &Service, at: Nanos) -> Option<usize> {
+        let is_down = |pods: &Pods| pods.is_short() && pods.available == 0;
         let mut step = None;
-        for (workload, span) in self.find_spans_at(service, at) {
-            let mut recent = workload.pods.during(at.saturating_sub(LAG)..at + 1);
-            if recent.any(|(_, pods)| pods.is_short() && pods.available == 0) {
-                step = step.max(Some(span.step));
-            }
+        for (workload, spans) in service.workloads.iter().filter_map(|subject| self.workloads.get(subject)) {
+            let recent = workload.pods.during(at.saturating_sub(LAG)..at + 1);
+            let Some((period, _)) = recent.filter(|(_, pods)| is_down(pods)).last() else { continue };
+            let earlier = workload.pods.changes_in(0..period.start + 1).iter().rev();
+            let Some((since, _)) = earlier.take_while(|(_, pods)| is_down(pods)).last() else { continue };
+            step = step.max(spans.iter().find(|span| span.period.contains(since)).map(|span| span.step));
         }
         step.filter(|_| self.filing == Filing::ByCause)
     }
