@@ -40,6 +40,11 @@ impl<'a> Waits<'a> {
         Waits { cluster: Cluster::of(session), evidence: account.evidence, outages }
     }
 
+    /// For chains that quote nothing which a program has printed.
+    pub fn forget_last_lines(&mut self) {
+        self.evidence.last_lines.clear();
+    }
+
     /// `None` if the object is as it should be, or does not exist.
     pub fn diagnose(&self, object: ObjectId<'_>) -> Option<Link> {
         let session = self.cluster.session;

@@ -199,7 +199,15 @@ impl Search<'_> {
         if self.chains > MAX_CHAINS {
             return None;
         }
-        self.waits.get_or_init(|| Waits::of(self.inventory.session)).diagnose(to_object_id(who))
+        let waits = self.waits.get_or_init(|| {
+            let mut waits = Waits::of(self.inventory.session);
+            // Others read the report, and a program may print the arguments and variables of a saved pod.
+            if is_saved_cluster(self.inventory) {
+                waits.forget_last_lines();
+            }
+            waits
+        });
+        waits.diagnose(to_object_id(who))
     }
 
     fn describe_chain(&self, who: &Subject, chain: &Link) -> Broken {
