@@ -53,6 +53,7 @@ impl NodeProcess {
             hostname: None,
             state: 'S',
             typed_words: Vec::new(),
+            is_failure_handled: false,
             descriptors: BTreeMap::new(),
         };
         NodeProcess { info, memory }

@@ -26,6 +26,8 @@ pub struct ProcessInfo {
     pub state: char,
     /// How the commands that have led to this process were typed, the nearest one last. Empty without a terminal.
     pub typed_words: Vec<TypedWord>,
+    /// Whether the shell that has started it provides for its failure, as `if` and `||` do.
+    pub is_failure_handled: bool,
     pub(crate) descriptors: BTreeMap<Fd, Descriptor>,
 }
 

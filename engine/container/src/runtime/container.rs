@@ -173,6 +173,7 @@ impl Container {
             hostname: None,
             state: 'S',
             typed_words: Vec::new(),
+            is_failure_handled: false,
             descriptors: BTreeMap::new(),
         };
         self.files.processes.table.insert(pid, info);

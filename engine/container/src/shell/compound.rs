@@ -50,7 +50,7 @@ impl Shell {
 
     fn condition(&mut self, script: &Script, then: Frame) {
         self.frames.push(then);
-        self.push_tested();
+        self.push_tested(true);
         self.frames.push(Frame::list(script));
     }
 

@@ -47,8 +47,10 @@ pub(super) enum Frame {
     Await(Await),
     /// `!`.
     Negate,
-    /// The status only decides what follows.
-    Tested,
+    /// The status only decides what follows. `is_handled`: the script provides for a failure.
+    Tested {
+        is_handled: bool,
+    },
     /// `set -e` and `trap … ERR` apply to the status. `trapped`: the action has run.
     Check {
         trapped: bool,
@@ -120,6 +122,10 @@ impl Frame {
         Frame::List { script: script.clone(), next: 0 }
     }
 
+    fn is_loop(&self) -> bool {
+        matches!(self, Frame::For { .. } | Frame::Count { .. } | Frame::While { .. })
+    }
+
     /// Whether nothing of the script is left to run in this frame.
     fn over(&self) -> bool {
         match self {
@@ -163,7 +169,10 @@ impl Shell {
             }
             Frame::Await(wait) => return self.wait_for(wait, system),
             Frame::Negate => self.state.status = i32::from(self.state.status == 0),
-            Frame::Tested => self.state.tested -= 1,
+            Frame::Tested { is_handled } => {
+                self.state.tested -= 1;
+                self.state.handled -= u32::from(is_handled);
+            }
             Frame::Check { trapped } if self.state.status != 0 && self.state.tested == 0 => {
                 match self.state.traps.get(&Signal::ERR).filter(|_| !trapped).cloned() {
                     Some(action) => {
@@ -241,16 +250,19 @@ impl Shell {
         let pipeline = &chain[at].1;
         if at + 1 < chain.len() {
             self.frames.push(Frame::Chain { script: script.clone(), item, next: at + 1 });
-            self.push_tested();
+            // After `&&` alone a failure only skips the rest, but a loop tries again with `… && break`.
+            let has_alternative = chain[at + 1..].iter().any(|(joint, _)| matches!(joint, Joint::Or));
+            self.push_tested(has_alternative || self.frames.iter().any(Frame::is_loop));
         } else if self.state.checks() && !pipeline.negated && is_checked(pipeline) {
             self.frames.push(Frame::Check { trapped: false });
         }
         self.pipeline(pipeline, system);
     }
 
-    pub(super) fn push_tested(&mut self) {
+    pub(super) fn push_tested(&mut self, is_handled: bool) {
         self.state.tested += 1;
-        self.frames.push(Frame::Tested);
+        self.state.handled += u32::from(is_handled);
+        self.frames.push(Frame::Tested { is_handled });
     }
 
     fn pipeline(&mut self, pipeline: &Pipeline, system: &mut System<'_>) {
@@ -259,7 +271,7 @@ impl Shell {
         }
         if pipeline.negated {
             self.frames.push(Frame::Negate);
-            self.push_tested();
+            self.push_tested(true);
         }
         if let [command] = &pipeline.commands[..] {
             return self.command(command.clone(), system);

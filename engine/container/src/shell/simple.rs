@@ -269,6 +269,8 @@ impl Shell {
             // The program inherits these, and so does a program that it starts in turn, as `sudo` does.
             let inherited = system.info().typed_words.len();
             system.info_mut().typed_words.extend_from_slice(&self.state.typed_words);
+            let was_handled = system.info().is_failure_handled;
+            system.info_mut().is_failure_handled |= self.state.handled > 0;
             let started = if self.is_last() {
                 system.exec(&argv, env.clone()).map(|()| None)
             } else {
@@ -276,6 +278,7 @@ impl Shell {
             };
             if !matches!(started, Ok(None)) {
                 system.info_mut().typed_words.truncate(inherited);
+                system.info_mut().is_failure_handled = was_handled;
             }
             match started {
                 Ok(Some(pid)) => {

@@ -371,13 +371,16 @@ impl Shell {
     pub(super) fn exit(&mut self, status: i32) {
         self.frames.clear();
         self.state.tested = 0;
+        self.state.handled = 0;
         self.state.status = status & 0xff;
     }
 
     /// Undoes what a frame has changed, when it is left early.
     pub(super) fn leave(&mut self, frame: Frame, system: &mut System<'_>) {
         match frame {
-            Frame::Restore(_) | Frame::Scope(_) | Frame::Tested | Frame::Dot(_) => drop(self.step(frame, system)),
+            Frame::Restore(_) | Frame::Scope(_) | Frame::Tested { .. } | Frame::Dot(_) => {
+                drop(self.step(frame, system))
+            }
             Frame::Function { positional, locals } => {
                 self.state.positional = positional;
                 self.state.calls -= 1;

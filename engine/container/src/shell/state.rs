@@ -39,6 +39,8 @@ pub(super) struct State {
     pub arrived: VecDeque<Signal>,
     /// Number of frames whose status only decides what follows, so that `set -e` does not apply.
     pub tested: u32,
+    /// How many of those provide for a failure, as `if` and `||` do.
+    pub handled: u32,
     /// Number of functions and files from which `return` can return.
     pub calls: u32,
     pub line: u32,
@@ -125,6 +127,7 @@ impl Default for State {
             outer_traps: BTreeMap::new(),
             arrived: VecDeque::new(),
             tested: 0,
+            handled: 0,
             calls: 0,
             line: 0,
             interactive: false,

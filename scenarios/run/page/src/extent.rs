@@ -10,23 +10,6 @@ const DEEPEST: usize = 16;
 /// Most expansions in a text given to the parser, which calls itself for each within another.
 const MAX_EXPANSIONS: usize = 60;
 
-/// Whether the shell looks at the exit code of a command in this text. After `;` or a line break it only goes on.
-pub fn may_handle_failure(text: &str) -> bool {
-    if text.matches('$').count() > MAX_EXPANSIONS {
-        return true;
-    }
-    let options = ParserOptions::default().tokenizer_options();
-    let Ok(tokens) = uncached_tokenize_str(&format!("{}\n", text.trim_end()), &options) else { return true };
-    tokens.iter().any(|token| match token {
-        Token::Operator(sign, _) => sign == "||",
-        // A loop tries again with `… && break`. A substitution is one word.
-        Token::Word(word, _) => {
-            matches!(word.as_str(), "!" | "break" | "if" | "until" | "while")
-                || ["$?", "PIPESTATUS", "||"].iter().any(|part| word.contains(part))
-        }
-    })
-}
-
 /// Finds the ends of commands with a parser of shell scripts. It reads a command again with each further line.
 pub(crate) struct Extents {
     /// What may still be read again, so that the time is linear for a page that opens something in each line. [bytes of

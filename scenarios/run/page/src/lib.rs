@@ -78,7 +78,6 @@ pub use code_blocks::{CodeBlock, code_blocks};
 pub use compare::{Comparison, Form, Generated, Reason, compare, distance, is_alike, renamed};
 pub use directive::{Directive, DirectiveError, HiddenBlock};
 pub use exercise::{Check, Exercise};
-pub use extent::may_handle_failure;
 pub use forms::{ANCESTORS, Part, Scenario, Site, TooLarge, from_asciidoc, from_hugo, from_scenario, needs_site};
 pub use likeness::is_known_call;
 pub use markup::{collapsed, plain_markdown};

@@ -83,8 +83,12 @@ fn neither_a_later_command_nor_an_unread_result_hides_a_failure() {
         shell("kubectl apply -f typo.yaml; echo done");
         shell("kubectl get podz\nkubectl get nodes");
         let unread = shell("kubectl get nodes | grep -q NotReady");
-        for key in ["stdout"] { expect(kubectl("get pod none")[key] == "", "only the output"); }"#;
-    assert_eq!(list_failed_lines(script), [2, 3, 4, 5]);
+        for key in ["stdout"] { expect(kubectl("get pod none")[key] == "", "only the output"); }
+        shell("kubectl get pod one || true; kubectl get pod two; echo done");
+        shell("kubectl get pod one && echo found; echo done");
+        shell("kubectl get pod one | wc -l || true; for n in 1 2; do kubectl get pod two && break; done; true");
+        shell("kubectl get pod one; echo $?");"#;
+    assert_eq!(list_failed_lines(script), [2, 3, 4, 5, 6, 7]);
 }
 
 #[test]

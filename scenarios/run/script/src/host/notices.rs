@@ -105,7 +105,7 @@ impl Host {
         self.check_command(process, command, exit, &place, result);
         // The `code` of a pipe is that of its last program.
         let by_error = result.map(|result| (result, ResultUse::Error));
-        match self.find_hidden_failure(process, command, exit) {
+        match self.find_hidden_failure(process, exit) {
             Some(hidden) => self.report_failure(Some(process), command, &hidden, place, by_error),
             None => self.report_failure(Some(process), command, exit, place, check),
         }
@@ -113,15 +113,15 @@ impl Host {
 
     /// The failure of a kubectl whose exit code the shell has dropped, as in `kubectl get podz | wc -l`. A lesson shows
     /// such an error instead.
-    fn find_hidden_failure(&self, process: ProcessId, command: &str, exit: &Exit) -> Option<Exit> {
+    fn find_hidden_failure(&self, process: ProcessId, exit: &Exit) -> Option<Exit> {
         if self.page.is_some() || exit.code != 0 {
             return None;
         }
+        let facts = &self.processes.get(&process).filter(|process| !process.facts.has_read_exit_code)?.facts;
         // An error that was sent elsewhere is expected. The shell does not say where it has sent a program's output.
-        let mut failures = self.processes.get(&process)?.facts.failures.iter();
-        let shown = failures.find(|it| !it.message.trim().is_empty() && exit.stderr.contains(it.message.trim()))?;
-        let hidden = Exit { code: 1, stdout: String::new(), stderr: shown.message.clone() };
-        (!::page::may_handle_failure(command)).then_some(hidden)
+        let is_shown = |message: &str| !message.is_empty() && exit.stderr.contains(message);
+        let hidden = facts.failures.iter().find(|failure| !failure.is_handled && is_shown(failure.message.trim()))?;
+        Some(Exit { code: 1, stdout: String::new(), stderr: hidden.message.clone() })
     }
 
     /// Adds a notice about a command that has failed unexpectedly. `check` is what the script must read to expect it.

@@ -276,6 +276,7 @@ impl ClientIo<'_> {
             message: exit.stderr.clone(),
             errors: kubectl.report.errors.clone(),
             refusals: kubectl.report.refusals.clone(),
+            is_handled: station.machine.caller(request).is_some_and(|process| process.is_failure_handled),
         });
         if (failure.is_some() || !changes.is_empty())
             && let Some(command) = station.find_command(request)

@@ -27,6 +27,8 @@ pub struct CommandFacts {
     pub failures: Vec<KubectlFailure>,
     /// The exit code and the cause of the last kubectl or etcdctl that has failed.
     pub last_failure: Option<(i32, FailureCause)>,
+    /// Whether its shell has read `$?` or `$PIPESTATUS`.
+    pub has_read_exit_code: bool,
     /// In the order of the requests.
     pub changes: Vec<ObjectChange>,
     /// The files that its programs have written on the reader's machine and on nodes, by their absolute paths.
@@ -56,6 +58,8 @@ pub struct KubectlFailure {
     pub errors: Vec<KubectlError>,
     /// The requests that the API server has refused.
     pub refusals: Vec<Refusal>,
+    /// Whether the shell provides for this failure, as `if` and `||` do.
+    pub is_handled: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +79,7 @@ impl CommandFacts {
             add_once(&mut self.failures, failure);
         }
         self.last_failure = later.last_failure.or(self.last_failure);
+        self.has_read_exit_code |= later.has_read_exit_code;
         for error in later.url_errors {
             add_once(&mut self.url_errors, error);
         }
@@ -117,6 +122,7 @@ impl CommandFacts {
             JournalEntry::Wrote { path, write } if side == Side::Machine => self.note_write(clean_path(&path), write),
             JournalEntry::Filled { name, value } => drop(self.filled.insert(name, value)),
             JournalEntry::Timed { text } => drop(self.timed.insert(text)),
+            JournalEntry::Expanded { name } => self.has_read_exit_code |= name == "?" || name == "PIPESTATUS",
             _ => {}
         }
     }
