@@ -99,6 +99,8 @@ pub struct Lessor {
     expiries: BTreeMap<LeaseId, Instant>,
     /// The leases ordered by expiry, without those being revoked.
     due: BTreeSet<(Instant, LeaseId)>,
+    /// The leases that do not expire, because the simulation skips their renewals. Every member knows them.
+    resting: BTreeSet<LeaseId>,
 }
 
 impl Lessor {
@@ -117,8 +119,27 @@ impl Lessor {
 
     /// Removes a lease.
     pub fn forget(&mut self, id: LeaseId) {
+        self.resting.remove(&id);
         if let Some(expiry) = self.expiries.remove(&id) {
             self.due.remove(&(expiry, id));
+        }
+    }
+
+    /// Keeps a lease from expiring until [`Self::wake`].
+    pub fn rest(&mut self, id: LeaseId) {
+        self.resting.insert(id);
+        if let Some(expiry) = self.expiries.get(&id) {
+            self.due.remove(&(*expiry, id));
+        }
+    }
+
+    /// Lets a resting lease expire again: at `expiry`, unless an election has given it longer.
+    pub fn wake(&mut self, id: LeaseId, expiry: Instant) {
+        if self.resting.remove(&id)
+            && let Some(known) = self.expiries.get_mut(&id)
+        {
+            *known = expiry.max(*known);
+            self.due.insert((*known, id));
         }
     }
 
@@ -129,7 +150,9 @@ impl Lessor {
         for (id, lease) in leases.iter() {
             let expiry = now + Duration::from_secs(lease.ttl.max(0) as u64) + extra;
             self.expiries.insert(id, expiry);
-            self.due.insert((expiry, id));
+            if !self.resting.contains(&id) {
+                self.due.insert((expiry, id));
+            }
         }
     }
 
@@ -225,6 +248,22 @@ mod tests {
         assert_eq!(lessor.remaining(LeaseId(2), at(3)), None);
         lessor.renew(LeaseId(1), 2, Instant::from_nanos(3_100_000_000));
         assert_eq!(lessor.next_tick(at(3)), Some(Instant::from_nanos(5_500_000_000)), "looks come every half second");
+    }
+
+    #[test]
+    fn a_resting_lease_outlasts_an_election_and_expires_after_it_is_woken() {
+        let at = |s| Instant::START + Duration::from_secs(s);
+        let id = LeaseId(1);
+        let mut leases = Leases::default();
+        leases.grant(id, 15).unwrap();
+        let mut lessor = Lessor::default();
+        lessor.renew(id, 15, at(0));
+        lessor.rest(id);
+        assert_eq!(lessor.next_tick(at(0)), None);
+        lessor.promote(&leases, Duration::ZERO, at(50));
+        assert_eq!(lessor.expired(at(100)), []);
+        lessor.wake(id, at(105));
+        assert_eq!((lessor.expired(at(104)), lessor.expired(at(105))), (vec![], vec![id]));
     }
 
     #[test]

@@ -300,6 +300,17 @@ impl<V: Value> Member<V> {
         self.set_lease_timer(out);
     }
 
+    /// Keeps a lease from expiring while the simulation skips its renewals.
+    pub fn rest_lease(&mut self, id: LeaseId) {
+        self.lessor.rest(id);
+    }
+
+    /// Ends the rest of a lease, which the last skipped renewal would have extended until `expiry`.
+    pub fn wake_lease(&mut self, id: LeaseId, expiry: Instant, out: &mut impl Effects<V>) {
+        self.lessor.wake(id, expiry);
+        self.set_lease_timer(out);
+    }
+
     pub(super) fn set_lease_timer(&mut self, out: &mut impl Effects<V>) {
         let Some(at) = self.lessor.next_tick(out.now()) else { return };
         if self.timers.lease.is_none_or(|set| at < set) {

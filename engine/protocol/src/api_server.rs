@@ -89,10 +89,28 @@ pub enum ApiServerEvent {
         which: ProbeKind,
         path: Arc<str>,
     },
-    /// SIGTERM for a server with a `shutdown-delay-duration`.
+    /// A health check of the balancer, answered by `BalancerEvent::Checked`.
+    BalancerCheck {
+        number: u32,
+        path: Arc<str>,
+    },
+    /// Time to renew the lease of the server's address.
+    Advertise,
+    /// SIGTERM.
     BeginShutdown,
-    /// That delay is over.
-    EndShutdown,
+    /// A wait of the shutdown is over.
+    Shutdown(ShutdownWait),
+}
+
+/// What a server waits for after SIGTERM.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShutdownWait {
+    /// Its `shutdown-delay-duration`.
+    Delay,
+    /// The removal of its address from the Service `kubernetes`.
+    Address,
+    /// The end of its requests and watches.
+    Connections,
 }
 
 /// A value in etcd: an API object, or bytes that other clients have written.

@@ -150,8 +150,6 @@ pub enum AssumptionKind {
     NodeMemory,
     /// A shell is opened on a node to whose folders pods have written much.
     NodeFiles,
-    /// The member of etcd beside a running API server fails.
-    LocalEtcd,
     /// A file of jobs has a column that is not read.
     UnreadColumn,
     /// The process IDs of a node are limited, and processes that are not counted would make a difference.

@@ -5,6 +5,7 @@ use std::net::Ipv4Addr;
 use crate::distribution::{Distribution, KUBE_PROXY, STATIC_PODS};
 use crate::process::Process;
 use crate::setup::Setup;
+use kernel::Endpoint;
 use objects::Name;
 
 impl Setup {
@@ -23,25 +24,72 @@ impl Setup {
         if let Some(address) = self.nodes.get(node as usize).and_then(|node| node.address) {
             return address;
         }
-        let first = match self.like {
-            Some(Distribution::Minikube) => Ipv4Addr::new(192, 168, 49, 2),
-            _ => Ipv4Addr::new(172, 18, 0, 2),
-        };
-        Ipv4Addr::from(u32::from(first).wrapping_add(node))
+        Ipv4Addr::from(u32::from(self.address_before_nodes()).wrapping_add(1).wrapping_add(node))
     }
 
-    /// Address and port of the first API server.
+    /// The first address of the nodes' network, which no node has.
+    fn address_before_nodes(&self) -> Ipv4Addr {
+        match self.like {
+            Some(Distribution::Minikube) => Ipv4Addr::new(192, 168, 49, 1),
+            _ => Ipv4Addr::new(172, 18, 0, 1),
+        }
+    }
+
+    /// Address and port of the cluster: those of the balancer, or of the only API server.
     pub fn api_server_address(&self) -> (Ipv4Addr, u16) {
         match self.like {
+            Some(like) if self.api_servers > 1 => (self.address_before_nodes(), like.api_port()),
             Some(like) => (self.node_ip(0), like.api_port()),
-            None => (Ipv4Addr::new(172, 18, 0, 1), 6443),
+            None => (self.address_before_nodes(), 6443),
         }
+    }
+
+    /// The address of an API server: that of its node, or the cluster's if it has no node.
+    pub fn address_of_server(&self, server: u8) -> Ipv4Addr {
+        if self.like.is_some() { self.node_ip(server.into()) } else { self.api_server_address().0 }
+    }
+
+    /// The API server on the node with this address.
+    pub fn server_at(&self, address: Ipv4Addr) -> Option<u8> {
+        self.like?;
+        (0..self.api_servers).find(|server| self.node_ip((*server).into()) == address)
+    }
+
+    /// The node on which a process runs; `None` if it runs on no node of the cluster.
+    pub fn machine_of(&self, process: Process) -> Option<u32> {
+        match process {
+            Process::Kubelet(node) | Process::Proxy(node) => Some(node),
+            _ => self.pod_of(process).map(|(node, _)| node),
+        }
+    }
+
+    /// The API server on a client's own machine, if kubeadm points the client at it and not at the balancer.
+    pub fn local_server(&self, client: Endpoint) -> Option<u8> {
+        self.like?;
+        let process = Process::at(client)?;
+        if !matches!(process, Process::ControllerManager(_) | Process::Scheduler(_) | Process::Kubelet(_)) {
+            return None;
+        }
+        u8::try_from(self.machine_of(process)?).ok().filter(|server| *server < self.api_servers)
+    }
+
+    /// The member of etcd on an API server's own machine, which is the only one that the server uses.
+    pub fn local_member(&self, server: u8) -> Option<u8> {
+        (self.like.is_some() && server < self.etcd_members).then_some(server)
+    }
+
+    /// Whether the API servers keep their addresses in the Service `kubernetes` by leases in etcd.
+    pub fn has_address_leases(&self) -> bool {
+        self.like.is_some() && self.api_servers > 1
     }
 
     /// The machine of a replica of the control plane: `control-plane`, `control-plane-2` …
     pub fn control_plane_host(&self, replica: u8) -> Name {
         match (self.like, replica) {
-            (Some(like), n) => like.control_plane(n.into()),
+            (Some(like), n) => match self.nodes.get(usize::from(n)) {
+                Some(node) if u32::from(n) < self.control_planes() => node.name.clone(),
+                _ => like.control_plane(n.into()),
+            },
             (None, 0) => "control-plane".into(),
             (None, n) => format!("control-plane-{}", u16::from(n) + 1).into(),
         }
@@ -107,5 +155,19 @@ mod tests {
             assert_eq!(setup.process_of(node, component), Some(process));
         }
         assert_eq!((setup.process_of(1, "kube-apiserver"), setup.process_of(0, "web")), (None, None));
+    }
+
+    #[test]
+    fn the_processes_of_a_control_plane_node_use_their_own_server_and_member() {
+        let mut setup = Setup::new(1, 4, 3, profiles::laptop());
+        (setup.api_servers, setup.controller_managers) = (3, 3);
+        assert_eq!((setup.local_server(Endpoint::Kubelet(0)), setup.local_member(0)), (None, None));
+
+        setup.like = Some(Distribution::Kind);
+        let clients = [Endpoint::ControllerManager(1), Endpoint::Kubelet(2), Endpoint::Kubelet(3), Endpoint::Proxy(0)];
+        assert_eq!(clients.map(|client| setup.local_server(client)), [Some(1), Some(2), None, None]);
+        assert_eq!(setup.local_member(2), Some(2));
+        assert_eq!(setup.server_at(setup.address_of_server(2)), Some(2));
+        assert_eq!((setup.server_at(setup.api_server_address().0), setup.server_at(setup.node_ip(3))), (None, None));
     }
 }

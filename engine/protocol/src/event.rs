@@ -10,6 +10,7 @@
 use crate::api_clients::ApiClientsEvent;
 use crate::api_server::ApiServerEvent;
 use crate::assumption::AssumptionReport;
+use crate::balancer::BalancerEvent;
 use crate::controller_manager::ControllerManagerEvent;
 use crate::custom::CustomEvent;
 use crate::distribution::ContainerStep;
@@ -86,6 +87,8 @@ pub enum Event {
         /// The number of the silent API server.
         server: u8,
     },
+    /// To the load balancer in front of the API servers.
+    Balancer(BalancerEvent),
 
     /// From an API server to a client outside the cluster, such as kubectl, which reads it from its mailbox.
     Outside(Delivery),
@@ -143,6 +146,7 @@ impl Event {
             | Event::CpuFree(_)
             | Event::DropWatches(_)
             | Event::Silence { .. }
+            | Event::Balancer(_)
             | Event::Shortcut(_)
             | Event::Outside(_)
             | Event::Operator(..) => Endpoint::Outside,

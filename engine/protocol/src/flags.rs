@@ -6,6 +6,7 @@
 //! pkg/kubelet/apis/config/v1beta1/defaults.go, pkg/proxy/apis/config/v1alpha1/defaults.go.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::agent::Agent;
 use crate::assumption::AssumptionReport;
@@ -26,6 +27,7 @@ pub struct Flags {
     /// Whether the scheduler repeats searches for devices and failed attempts whose result it knows. Only tests set it.
     pub every_search: bool,
     pub api_server: ApiServerFlags,
+    pub balancer: BalancerFlags,
     pub compaction: etcd::database::CompactionPace,
     /// `None`: etcd's default.
     pub max_learners: Option<usize>,
@@ -102,6 +104,27 @@ pub struct ApiServerFlags {
     pub goaway_chance: f64,
 }
 
+/// The settings of HAProxy in front of several API servers.
+#[derive(Clone, Debug, PartialEq)]
+pub struct BalancerFlags {
+    /// What a health check asks for.
+    pub path: Arc<str>,
+    /// Time between two checks of a server.
+    pub inter: Duration,
+    /// The same for a server that is down, and has failed its last check.
+    pub downinter: Duration,
+    /// Number of checks in a row that a server must pass to be up again.
+    pub rise: u32,
+    /// Number of checks in a row that a server must fail to be down.
+    pub fall: u32,
+    /// Longest wait for a server to accept a connection.
+    pub connect_timeout: Duration,
+    /// Longest wait for the answer to a check, once it is connected.
+    pub check_timeout: Duration,
+    /// Number of further attempts to connect a client.
+    pub retries: u32,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct KubeletFlags {
     pub lease_seconds: i32,
@@ -128,6 +151,7 @@ impl Default for Flags {
             max_unschedulable: MAX_UNSCHEDULABLE,
             every_search: false,
             api_server: ApiServerFlags::DEFAULT,
+            balancer: BalancerFlags::default(),
             compaction: etcd::database::CompactionPace::DEFAULT,
             max_learners: None,
             forces_new_cluster: false,
@@ -209,6 +233,21 @@ impl ApiServerFlags {
         shutdown_delay: Duration::ZERO,
         goaway_chance: 0.0,
     };
+}
+
+impl Default for BalancerFlags {
+    fn default() -> Self {
+        BalancerFlags {
+            path: "/readyz".into(),
+            inter: Duration::from_secs(10),
+            downinter: Duration::from_secs(5),
+            rise: 2,
+            fall: 2,
+            connect_timeout: Duration::from_secs(5),
+            check_timeout: Duration::from_secs(10),
+            retries: 1,
+        }
+    }
 }
 
 impl ProxyFlags {

@@ -5,7 +5,7 @@
 //! order:
 //!
 //! - [`event`]: all events, one closed enum. Each component's part of it has a module: [`api_server`],
-//!   [`controller_manager`], [`custom`], [`scheduler`], [`kubelet`], [`metrics`], [`proxy`], [`traffic`].
+//!   [`balancer`], [`controller_manager`], [`custom`], [`scheduler`], [`kubelet`], [`metrics`], [`proxy`], [`traffic`].
 //! - [`request`], [`status`], [`user`]: requests to the API server, its replies, users.
 //! - [`process`]: the processes of the cluster, their ends and restarts. [`setup`], [`profiles`]: constants of a run.
 //!   [`distribution`]: the pods in which they run, in clusters that have such pods.
@@ -23,6 +23,7 @@ pub mod api_clients;
 pub mod api_server;
 pub mod assumption;
 pub mod backoff;
+pub mod balancer;
 mod call;
 pub mod capacity;
 pub mod client;

@@ -8,8 +8,7 @@
 //! time, then after 10, 20, 40 s … 5 min; ten minutes without an end reset the back-off.
 //!
 //! Models: kubernetes v1.36.2 pkg/kubelet/kuberuntime/kuberuntime_manager.go (doBackOff).
-//! Left out, in the limits as "the time that a process takes to start": that time; a kube-apiserver that gets SIGTERM
-//! ends at once instead of finishing its requests.
+//! Left out, in the limits as "the time that a process takes to start": that time.
 
 use std::collections::BTreeSet;
 

@@ -145,6 +145,8 @@ pub struct WriteOptions {
     pub source: Option<Arc<Source>>,
     /// How often the client has sent it before, and got 429.
     pub retries: u8,
+    /// The API server whose own address the client has named. `None`: the cluster's address.
+    pub server: Option<u8>,
     /// For the trace only.
     pub throttling: Option<Throttling>,
 }

@@ -15,9 +15,11 @@ pub use image::full_image_name;
 pub use probe::{Outcome, ProbeKind};
 pub use program_override::{Override, ProgramOverride, StandingOverride};
 
+use std::sync::Arc;
+
 use self::pull::Failure;
 use crate::request::Delivery;
-use objects::{Key, UidWords};
+use objects::{Key, Object, UidWords};
 
 /// An event of a kubelet or of its node's container runtime.
 #[derive(Clone, Debug)]
@@ -58,8 +60,8 @@ pub enum KubeletEvent {
     Directory,
     /// Time to create missing mirror pods.
     Mirror,
-    /// A user has written the status of the node. It stands for the kubelet's watch on its Node.
-    NodeWritten,
+    /// Another client has written the status of the node. It stands for the kubelet's watch on its Node.
+    NodeWritten(Arc<Object>),
     /// The container runtime answers again.
     RuntimeBack,
     /// Time to try again to create the node's CSINode.

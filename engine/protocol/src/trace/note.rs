@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::fault::FaultNote;
 use super::wait::{Awaited, Wait};
 use crate::agent::Agent;
+use crate::balancer::Backend;
 use crate::command::Command;
 use crate::process::Ending;
 use crate::request::{Subresource, Throttling, Verb};
@@ -158,6 +159,10 @@ pub enum What {
     /// The script changes something by other means than a command or a fault, for example the load of a workload.
     Input {
         text: Arc<str>,
+    },
+    /// The balancer has changed its opinion of the API server in `by`.
+    Balanced {
+        state: Backend,
     },
 }
 

@@ -75,6 +75,8 @@ pub enum Awaited {
     Mount,
     /// A kubelet gives the files in a volume to a pod's `fsGroup`.
     Ownership,
+    /// The balancer has waited in vain for a server to accept a client's connection. `by` is the client.
+    Connection,
 }
 
 impl Awaited {
@@ -108,6 +110,7 @@ impl Awaited {
         Awaited::Machine,
         Awaited::Mount,
         Awaited::Ownership,
+        Awaited::Connection,
     ];
 
     /// The spelling in the trace.
@@ -141,6 +144,7 @@ impl Awaited {
             Awaited::Machine => "machine",
             Awaited::Mount => "mount",
             Awaited::Ownership => "ownership",
+            Awaited::Connection => "connection",
         }
     }
 
@@ -164,7 +168,7 @@ impl Awaited {
             Awaited::Requeue | Awaited::Batch | Awaited::PodSync | Awaited::StatusSync | Awaited::VolumeBinding => {
                 WaitReason::Period
             }
-            Awaited::Delivery => WaitReason::Obstacle,
+            Awaited::Delivery | Awaited::Connection => WaitReason::Obstacle,
             Awaited::Volume | Awaited::Machine | Awaited::Mount | Awaited::Ownership => WaitReason::Work,
         }
     }
@@ -179,6 +183,7 @@ impl Awaited {
                 | Awaited::NodeHeartbeat
                 | Awaited::PullQueue
                 | Awaited::Delivery
+                | Awaited::Connection
         )
     }
 }
