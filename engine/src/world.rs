@@ -12,6 +12,7 @@
 
 mod actions;
 mod active_faults;
+mod address_leases;
 mod api_access;
 mod api_clients;
 mod api_services;
@@ -40,6 +41,7 @@ mod mailbox;
 mod metrics;
 mod mounts;
 mod operators;
+mod own_nodes;
 mod own_setups;
 mod packets;
 mod pod_faults;
@@ -72,6 +74,7 @@ pub use crate::packet_path::{Clients, Lookups};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use self::balancer::Router;
 use self::etcd_link::EtcdEffects;
 use crate::store::Store;
 use crate::{bootstrap, packet_path};
@@ -159,8 +162,12 @@ pub struct World {
     held: Vec<(Endpoint, Endpoint, Queued)>,
     /// When the last message arrives that was sent during a link or watch fault. Later messages may queue behind it.
     backlog_until: Instant,
-    /// The load balancer in front of the API servers.
+    /// The connections to the API servers, and the load balancer in front of them.
     balancer: balancer::Balancer,
+    /// The leases of the API servers' addresses whose renewals are skipped.
+    address_leases: address_leases::RestingLeases,
+    /// By node: the newest write to its Node that its kubelet has not seen.
+    unseen_nodes: own_nodes::UnseenNodes,
     /// Number of watches that kubelets have opened on other objects than pods.
     kubelet_watches: u64,
     /// The path of packets to pods: DNS, Services, routes and policies.
@@ -243,7 +250,9 @@ impl World {
             network: Network::default(),
             held: Vec::new(),
             backlog_until: Instant::START,
-            balancer: balancer::Balancer::default(),
+            balancer: balancer::Balancer::new(&setup),
+            address_leases: Default::default(),
+            unseen_nodes: Default::default(),
             kubelet_watches: 0,
             packets: packets::Packets::new(),
             registries: Registries::default(),
@@ -385,6 +394,7 @@ impl World {
             Event::Retry(request) => self.pass(to, cause, |world, out| world.retry(request, out)),
             Event::DropWatches(client) => self.drop_watches(client, cause),
             Event::Silence { client, server } => self.silence(client, server),
+            Event::Balancer(event) => self.balancer_event(event),
 
             // Clients outside the cluster.
             Event::Outside(Delivery::WatchEnded { number: INSTALLER, .. }) => {
@@ -442,6 +452,9 @@ impl World {
 
     #[inline(never)]
     fn pass_to_api_server(&mut self, number: u8, event: ApiServerEvent, cause: RecordId) {
+        if matches!(event, ApiServerEvent::Advertise) && self.rest_address_lease(number) {
+            return;
+        }
         if self.setup.outcomes_only && self.intercept(number, &event, cause) {
             return;
         }
@@ -450,6 +463,8 @@ impl World {
         // A slow etcd can cause timeouts without any injected fault, so check the control plane's health too.
         if matches!(event, ApiServerEvent::Deadline) {
             self.because(cause, World::request_component_check);
+            self.wake_address_leases();
+            Router::of(self).wake_checks();
         }
 
         let mut out = self.out_of(Endpoint::ApiServer(number), self.now, cause);
@@ -511,6 +526,13 @@ impl World {
 
     #[inline(never)]
     fn pass_to_kubelet(&mut self, node: u32, event: KubeletEvent, cause: RecordId) {
+        if let KubeletEvent::NodeWritten(written) = event {
+            return self.show_node(node, written);
+        }
+        if !self.unseen_nodes.is_empty() && matches!(event, KubeletEvent::Delivery(_)) {
+            self.show_unseen_node(node);
+        }
+
         self.wake_status(node);
         let mut effects = self.out_of(Endpoint::Kubelet(node), self.now, cause);
 
@@ -686,6 +708,8 @@ mod extension_tests;
 mod fault_tests;
 #[cfg(test)]
 mod hang_tests;
+#[cfg(test)]
+mod machine_tests;
 #[cfg(test)]
 mod outage_tests;
 #[cfg(test)]

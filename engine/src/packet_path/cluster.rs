@@ -40,6 +40,9 @@ pub(crate) trait Health {
     /// Whether a process runs, but handles no events.
     fn is_hanging(&self, process: Process) -> bool;
 
+    /// Whether an API server runs, and its port is open.
+    fn listens(&self, server: u8) -> bool;
+
     /// Whether the machine of a node is on.
     fn has_power(&self, node: u32) -> bool;
 

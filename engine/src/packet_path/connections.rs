@@ -13,10 +13,10 @@ use super::affinity::Session;
 use super::flows::loopback;
 use super::ingress::is_controller;
 use super::pod_faults::End;
-use super::{Action, Cluster, FirstPacket, Out, PacketPath, Receiver, Sender};
+use super::{Action, Cluster, FirstPacket, Out, PacketPath, Receiver, Sender, is_cut_between};
 use addons::proxy::route::Route;
 use container::{NetError, Protocol, Reply, Request};
-use kernel::Duration;
+use kernel::{Duration, Endpoint};
 use kubelet::Kubelet;
 use kubelet::inside::sockets::Port;
 use objects::{Key, Kind, Object, Uid};
@@ -214,7 +214,7 @@ impl PacketPath {
         out: &mut Out,
     ) -> Result<Peer, Failure> {
         let node = Some(u32::from(server)).filter(|node| *node < cluster.setup.control_planes());
-        let own = node.map_or(cluster.setup.api_server_address().0, |node| cluster.setup.node_ip(node));
+        let own = cluster.setup.address_of_server(server);
         // That of a saved cluster has an address of its own, or comes through a tunnel that ends in a pod.
         let sender = if cluster.setup.objects.is_empty() { Sender::Host(own) } else { Sender::Unknown };
         let opening = Opening { sender, node, id, client: Some(own), protocol: Protocol::Tcp };
@@ -232,11 +232,17 @@ impl PacketPath {
     ) -> Result<Peer, Failure> {
         if address == cluster.setup.services.api_server() {
             let is_https = from.protocol == Protocol::Tcp && port == 443;
-            return if is_https { self.api_peer(from, cluster, out) } else { Err(REFUSED) };
+            return if is_https { self.api_peer(from, None, cluster, out) } else { Err(REFUSED) };
         }
 
         if let Some(number) = cluster.node_with_address(address) {
             return self.on_node(from, number, address, port, cluster, out);
+        }
+
+        let (balancer, api_port) = cluster.setup.api_server_address();
+        if address == balancer {
+            let is_api = from.protocol == Protocol::Tcp && port == api_port;
+            return if is_api { self.api_peer(from, None, cluster, out) } else { Err(REFUSED) };
         }
 
         let in_rules = || cluster.service_in_rules(from.node?, address);
@@ -270,23 +276,30 @@ impl PacketPath {
         self.policies_allow_api(packet, cluster, out)
     }
 
-    /// An API server that accepts connections. One that hangs accepts none.
-    fn api_peer(&mut self, from: Opening, cluster: &Cluster<'_>, out: &mut Out) -> Result<Peer, Failure> {
+    /// An API server that accepts connections: the one that is named, or else any. One that hangs accepts none.
+    fn api_peer(
+        &mut self,
+        from: Opening,
+        named: Option<u8>,
+        cluster: &Cluster<'_>,
+        out: &mut Out,
+    ) -> Result<Peer, Failure> {
         let ends = (End::of_sender(from.sender, from.node), End(None, None));
         if !self.may_reach_api(from.packet(), cluster, out) || self.meet_obstacle(ends, cluster).is_some() {
             return Err(LOST);
         }
 
-        let running =
-            || (0..cluster.setup.api_servers).map(Process::ApiServer).filter(|it| cluster.health.is_running(*it));
-        let answers = running().any(|server| !cluster.health.is_hanging(server));
-        if answers && from.node.is_none_or(|node| cluster.reaches_api(node)) {
-            Ok(Peer::ApiServer)
-        } else if running().next().is_some() {
-            Err(LOST)
-        } else {
-            Err(REFUSED)
+        let client = from.node.map_or(Endpoint::Outside, Endpoint::Kubelet);
+        let is_meant = |server: &u8| named.is_none_or(|named| named == *server) && cluster.health.listens(*server);
+        let mut failure = REFUSED;
+        for server in (0..cluster.setup.api_servers).filter(is_meant) {
+            let process = Process::ApiServer(server);
+            if !cluster.health.is_hanging(process) && !is_cut_between(cluster.links, client, process.endpoint()) {
+                return Ok(Peer::ApiServer);
+            }
+            failure = LOST;
         }
+        Err(failure)
     }
 
     /// The kubelet of a node, if it accepts connections.
@@ -327,14 +340,16 @@ impl PacketPath {
         cluster: &Cluster<'_>,
         out: &mut Out,
     ) -> Result<Peer, Failure> {
-        let protocol = from.protocol;
-        let has_api = protocol == Protocol::Tcp && node < cluster.setup.control_planes();
-        if has_api && cluster.setup.like.is_some_and(|like| like.api_port() == port) {
-            return self.api_peer(from, cluster, out);
-        }
-
         if !cluster.health.has_power(node) {
             return Err((NO_HOST, NetError::Unreachable));
+        }
+
+        let protocol = from.protocol;
+        if let Some(server) = cluster.setup.local_server(Endpoint::Kubelet(node))
+            && protocol == Protocol::Tcp
+            && port == cluster.setup.api_server_address().1
+        {
+            return self.api_peer(from, Some(server), cluster, out);
         }
 
         self.refresh(cluster, out);

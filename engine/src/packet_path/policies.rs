@@ -94,7 +94,9 @@ impl PacketPath {
             return true;
         }
 
-        let (address, port) = cluster.setup.api_server_address();
+        // Policies see the endpoint of the Service, not the balancer.
+        let address = cluster.setup.address_of_server(0);
+        let (_, port) = cluster.setup.api_server_address();
         // The policies of a saved cluster name the address and the port of its own.
         let is_saved = !cluster.setup.objects.is_empty();
         let end = End { address: (!is_saved).then_some(address), has_any_address: is_saved, ..End::default() };

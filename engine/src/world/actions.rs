@@ -2,7 +2,7 @@
 
 use apiserver::ApiServerEvent;
 use kernel::out::{Action, Out, RecordId};
-use kernel::{Duration, Endpoint, Instant};
+use kernel::{Duration, Endpoint, Instant, Queue};
 use protocol::client::Agent;
 use protocol::event::{Effects, Event, Queued};
 use protocol::process::{Ending, Process};
@@ -51,10 +51,9 @@ impl World {
                     self.transmit(from, to, delay, Queued { event, cause, incarnation });
                 }
                 Action::Send { to, delay, event, cause } => {
-                    let (to, event) = self.route(from, to, event);
                     let incarnation = self.processes.incarnation(to);
                     if let Some((delay, event)) = self.disturb_watch(from, to, delay, event, cause) {
-                        self.transmit(from, to, delay, Queued { event, cause, incarnation });
+                        self.route(from, to, delay, Queued { event, cause, incarnation });
                     }
                 }
                 Action::Timer { at, event: Event::Registry(request), cause } => {
@@ -160,7 +159,13 @@ impl World {
     }
 
     pub(super) fn push(&mut self, at: Instant, source: Endpoint, queued: Queued) {
-        let address = source.address();
-        self.queue.push(at, (address >> 24) as u8, address as u32 & 0xff_ffff, queued);
+        enqueue(&mut self.queue, at, source, queued);
     }
+}
+
+/// Queues an event. Its source decides its order among the events of the same instant.
+#[inline(always)]
+pub(super) fn enqueue(queue: &mut Queue<Queued>, at: Instant, source: Endpoint, queued: Queued) {
+    let address = source.address();
+    queue.push(at, (address >> 24) as u8, address as u32 & 0xff_ffff, queued);
 }

@@ -20,6 +20,7 @@ use protocol::user::User;
 
 use super::World;
 use super::rest::Part;
+use crate::packet_path::Health;
 
 /// Lifetime of a token whose volume names none. [s]
 const USUAL: i64 = 3_600;
@@ -65,13 +66,13 @@ impl World {
         self.now_at(Event::Inside(Box::new(InsideEvent::Answer(from, reply))), self.cause);
     }
 
-    /// Whether an API server runs and does not hang.
+    /// Whether an API server listens and does not hang.
     pub fn has_answering_api_server(&self) -> bool {
         (0..).zip(&self.apiservers).any(|(number, _)| self.api_server_answers(number))
     }
 
     fn api_server_answers(&self, server: u8) -> bool {
-        self.is_running(Process::ApiServer(server)) && !self.is_hanging(Process::ApiServer(server))
+        self.listens(server) && !self.is_hanging(Process::ApiServer(server))
     }
 
     /// Why a user may not request a path without objects, if an API server is there to say so.

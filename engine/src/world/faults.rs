@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::World;
 use super::active_faults::{ActiveFaults, Target};
 use super::assumptions::Checks;
+use super::balancer::Router;
 use super::causes::Recorder;
 use super::machines::AfterIt;
 use super::rest::Part;
@@ -67,6 +68,12 @@ impl Faults {
     /// Whether a fault prevents a process from running.
     pub(super) fn keep_down(&self, process: Process) -> bool {
         self.active.keep_down(process)
+    }
+
+    /// Whether a fault keeps the machine of a node off, once its kubelet has ended.
+    pub(super) fn keep_off(&self, node: u32) -> bool {
+        let has_fault = self.active.has(&Target::NoPower(node)) || self.active.has(&Target::ShutDown(node));
+        has_fault && !self.going_off.contains_key(&node)
     }
 
     /// Whether a fault has taken the pod network from a node.
@@ -488,7 +495,7 @@ impl World {
         if let (Endpoint::ApiServer(server), client) | (client, Endpoint::ApiServer(server)) = (from, to)
             && !matches!(client, Endpoint::Etcd(_))
         {
-            self.expect_silence(client, server);
+            Router::of(self).expect_silence(client, server);
         }
         self.disturb_etcd(from, to);
     }

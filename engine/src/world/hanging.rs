@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use super::World;
 use super::active_faults::Target;
+use super::balancer::Router;
 use super::causes::Recorder;
 use apiserver::ApiServerEvent;
 use apiserver::etcd_client::KEEPALIVE;
@@ -40,7 +41,7 @@ impl World {
         self.hanging.insert(process, Hung::default());
         self.ask_packet_path(|path, cluster, _| path.api_server_changed(process, cluster));
         if let Process::ApiServer(server) = process {
-            self.all_expect_silence(server);
+            Router::of(self).all_expect_silence(server);
         }
         if let Process::Etcd(member) = process {
             self.disturb_members();
@@ -63,10 +64,8 @@ impl World {
     fn catch_up(&mut self, process: Process, hung: Hung) {
         self.disturb_process(process);
         self.ask_packet_path(|path, cluster, _| path.api_server_changed(process, cluster));
-        match process {
-            Process::Etcd(_) => self.disturb_members(),
-            Process::ApiServer(server) => self.balancer.hangs(server, None),
-            _ => {}
+        if matches!(process, Process::Etcd(_)) {
+            self.disturb_members();
         }
         for mut queued in hung.held {
             let obstacle = self.cause;

@@ -1,12 +1,14 @@
 //! Clients outside the cluster, such as kubectl: their requests to the API server, and the mailbox for its replies.
 
 use super::assumptions::Checks;
+use super::balancer::{Call, fail_request};
 use super::{World, api_clients};
 use apiserver::ApiServerEvent;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
 use protocol::event::{Effects, Event, Queued};
 use protocol::request::{Delivery, Request};
+use protocol::status::Status;
 use protocol::trace::Note;
 
 /// A message to a client outside the cluster.
@@ -26,19 +28,28 @@ impl World {
         Checks::of(self).check_request(&request);
         let from = self.hosted.open(&request);
         let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
-        let (to, event) = self.route(Endpoint::Outside, Endpoint::ApiServer(0), event);
-        self.transmit(from, to, delay, Queued::to_any(event, self.or_present(cause)));
+        self.route(from, Endpoint::ApiServer(0), delay, Queued::to_any(event, self.or_present(cause)));
     }
 
-    /// Sends a health check (`/readyz`, `/livez`) from outside the cluster.
-    pub fn ask_health(&mut self, number: u64, path: &str, cause: RecordId) {
-        let event = Event::ApiServer(0, ApiServerEvent::Health { number, path: path.into() });
-        let (to, event) = self.route(Endpoint::Outside, Endpoint::ApiServer(0), event);
-        self.transmit(Endpoint::Outside, to, Duration::ZERO, Queued::to_any(event, self.or_present(cause)));
+    /// Sends a health check (`/readyz`, `/livez`) from outside the cluster: to a server's own address, or else to the
+    /// cluster's.
+    pub fn ask_health(&mut self, number: u64, path: &str, server: Option<u8>, cause: RecordId) {
+        let from = Endpoint::Outside;
+        let event = ApiServerEvent::Health { number, path: path.into() };
+        let cause = self.or_present(cause);
+        if self.apiservers.len() > 1 {
+            return self.place_call(Call { from, named: server, leaves: self.now, event, cause });
+        }
+        self.transmit(from, Endpoint::ApiServer(0), Duration::ZERO, Queued::to_any(Event::ApiServer(0, event), cause));
     }
 
     /// Ends a request from outside the cluster whose `?timeout=` has passed, at whichever server has it.
     pub fn time_out(&mut self, number: u64) {
+        if let Some(Call { from, cause, .. }) = self.balancer.cancel(number) {
+            let status = Status::timeout("request did not complete within requested timeout");
+            let event = Event::delivery(from, fail_request(number, status));
+            return self.push(self.now, Endpoint::Outside, Queued::to_any(event, cause));
+        }
         for server in 0..self.apiservers.len() as u8 {
             let event = Event::ApiServer(server, ApiServerEvent::WatchTimeout(number));
             let to = Endpoint::ApiServer(server);
@@ -46,8 +57,9 @@ impl World {
         }
     }
 
-    /// Closes a watch of a client outside the cluster.
+    /// Closes a watch of a client outside the cluster, or gives up a request that still waits for its connection.
     pub fn unwatch(&mut self, number: u64) {
+        self.balancer.cancel(number);
         self.hosted.close(number);
         self.apiservers.iter_mut().for_each(|server| server.unwatch(Endpoint::Outside, number, self.now));
     }

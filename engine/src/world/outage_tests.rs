@@ -75,7 +75,7 @@ fn without_etcd_writes_end_after_34_s_and_reads_after_60_s() {
     send(&mut world, 1, Verb::Create, "a");
     send(&mut world, 2, Verb::Get, "default");
     send(&mut world, 3, Verb::List, "");
-    world.ask_health(4, "/readyz", RecordId(0));
+    world.ask_health(4, "/readyz", None, RecordId(0));
     run(&mut world, 70);
     let text = "Timeout: request did not complete within requested timeout - context deadline exceeded";
     let generic =
@@ -94,7 +94,7 @@ fn without_etcd_writes_end_after_34_s_and_reads_after_60_s() {
     world.start(Process::Etcd(0));
     run(&mut world, 150);
     send(&mut world, 5, Verb::Create, "b");
-    world.ask_health(6, "/readyz", RecordId(0));
+    world.ask_health(6, "/readyz", None, RecordId(0));
     run(&mut world, 1);
     assert!(replies(&mut world).iter().all(|(_, _, code, _)| *code == 200));
 }

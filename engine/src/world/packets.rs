@@ -241,8 +241,12 @@ impl Health for World {
         World::is_hanging(self, process)
     }
 
+    fn listens(&self, server: u8) -> bool {
+        self.is_running(Process::ApiServer(server)) && self.apiservers[usize::from(server)].listens(self.now)
+    }
+
     fn has_power(&self, node: u32) -> bool {
-        self.is_running(Process::Kubelet(node)) || !self.without_power().contains(&node)
+        self.is_running(Process::Kubelet(node)) || !self.faults.keep_off(node)
     }
 
     fn lacks_pod_network(&self, node: u32) -> bool {

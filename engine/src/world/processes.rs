@@ -13,8 +13,6 @@ use kernel::{Duration, Endpoint};
 use kubelet::{Kubelet, KubeletEvent};
 use protocol::event::{ANY_INCARNATION, Event, Queued};
 use protocol::process::{Ending, Process};
-use protocol::request::{Delivery, Reply};
-use protocol::status::Status;
 use protocol::trace::{Note, What};
 use scheduler::{Scheduler, SchedulerEvent};
 
@@ -71,7 +69,7 @@ impl World {
     }
 
     /// SIGTERM: the process shuts down gracefully; a scheduler releases its lease, a leader of etcd transfers its
-    /// leadership. False if it does not run.
+    /// leadership, an API server finishes its requests. False if it does not run.
     pub fn terminate(&mut self, process: Process) -> bool {
         if !self.is_running(process) {
             return false;
@@ -85,7 +83,7 @@ impl World {
                 self.processes.stop(process);
                 self.now_at(Event::Scheduler(number, SchedulerEvent::Terminate), self.cause);
             }
-            Process::ApiServer(number) if self.delay_shutdown(number) => {}
+            Process::ApiServer(number) => self.begin_shutdown(number),
             _ => drop(self.end(process, Ending::Terminated, self.cause)),
         }
         true
@@ -94,6 +92,7 @@ impl World {
     /// Starts a process, or lets the kubelet start its container. False if it runs already, or if this cluster has no
     /// such process.
     pub fn start(&mut self, process: Process) -> bool {
+        self.end_idle_shutdown(process);
         let starts = self.is_known(process) && (!self.is_running(process) || self.is_shutting_down(process));
         let cause = self.find_release(&Target::list_stops(process));
         if starts && self.runs_in_pod(process) {
@@ -130,11 +129,13 @@ impl World {
         self.processes.start(process);
         self.read_certificate(process);
         self.ask_packet_path(|path, cluster, _| path.api_server_changed(process, cluster));
-        if let Process::ApiServer(server) = process {
-            self.balancer.started(server, self.now);
-        }
         if let Process::Kubelet(node) = process {
             self.traffic_boots_machine(node);
+            // A machine that boots resets the connections that it had when it lost power.
+            let server = self.setup.local_server(process.endpoint());
+            if let Some(server) = server.filter(|server| !self.is_running(Process::ApiServer(*server))) {
+                self.close_connections(server);
+            }
         }
         let event = match process {
             Process::Etcd(member) => Event::Etcd(member, EtcdEvent::Started),
@@ -166,7 +167,6 @@ impl World {
                 self.now_at(Event::Etcd(member, event), cause);
             }
             Process::ApiServer(number) => {
-                self.balancer.crashed(number);
                 let now = self.now;
                 let heard = self
                     .apiservers
@@ -176,8 +176,9 @@ impl World {
                 for (client, delivery) in heard {
                     let incarnation = self.processes.incarnation(client);
                     let event = Event::delivery(client, delivery);
-                    self.transmit(endpoint, client, Duration::ZERO, Queued { event, cause, incarnation });
+                    self.balancer.keep_unheard(client, number, Queued { event, cause, incarnation });
                 }
+                self.close_connections(number);
                 for member in 0..self.etcd.len() as u8 {
                     let event = Event::Etcd(member, EtcdEvent::ClientGone(endpoint));
                     self.transmit(endpoint, Endpoint::Etcd(member), Duration::ZERO, Queued::to_any(event, cause));
@@ -258,18 +259,8 @@ impl World {
         if goes_on || meant && self.processes.running(process) {
             return Some(event);
         }
-        let event = self.redispatch(event, cause)?;
-        let asked = match event {
-            Event::ApiServer(_, ApiServerEvent::Request(request)) => Some((request.from, request.number)),
-            Event::ApiServer(_, ApiServerEvent::Health { number, .. }) => Some((Endpoint::Outside, number)),
-            _ => None,
-        };
-        if let Some((from, number)) = asked {
-            // No process listens: the operating system refuses the connection.
-            let reply = Reply { number, result: Err(Status::refused()), warnings: Vec::new(), created: false };
-            let event = Event::delivery(from, Delivery::Reply(Box::new(reply)));
-            let incarnation = self.processes.incarnation(from);
-            self.transmit(receiver, from, Duration::ZERO, Queued { event, cause, incarnation });
+        if let Event::ApiServer(server, event) = event {
+            self.miss_server(server, event, cause);
         }
         None
     }

@@ -101,6 +101,7 @@ impl World {
         let member = server.member_for_leases().and_then(|member| self.etcd.get(usize::from(member)));
         let last = member.and_then(|member| member.last_event(server.watch_of_leases()));
         self.processes.running(Process::ApiServer(number))
+            && !server.is_shutting_down()
             && server.has_room(self.now)
             && self.certificates_hold(number)
             && last.is_some_and(|last| last <= server.leases_known())
@@ -118,9 +119,9 @@ impl World {
                 self.kubelets[node as usize].await_renewal(request.number);
             }
             let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
-            let (to, event) = self.route(from, Endpoint::ApiServer(0), event);
+            let to = Endpoint::ApiServer(0);
             let incarnation = self.processes.incarnation(to);
-            return self.transmit(from, to, Duration::ZERO, Queued { event, cause, incarnation });
+            return self.route(from, to, Duration::ZERO, Queued { event, cause, incarnation });
         };
         let Endpoint::Kubelet(node) = from else {
             let number = request.number;

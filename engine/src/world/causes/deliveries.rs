@@ -22,7 +22,7 @@ use objects::{Key, Kind};
 use protocol::client::Agent;
 use protocol::event::{Event, Queued};
 use protocol::process::Process;
-use protocol::request::{Delivery, Verb, WatchEvent};
+use protocol::request::{Delivery, Request, Verb, WatchEvent};
 use protocol::trace::{Awaited, Note, What};
 use scheduler::SchedulerEvent;
 
@@ -176,6 +176,25 @@ impl Recorder<'_> {
                 self.record_late_event(watcher, event, obstacle);
             }
         }
+    }
+
+    /// The balancer has waited in vain for a server to accept the connection of a request. Returns the request's cause
+    /// from now on.
+    pub(in crate::world) fn record_wait_for_connection(
+        &mut self,
+        request: &Request,
+        cause: RecordId,
+        obstacle: Option<RecordId>,
+    ) -> RecordId {
+        if !self.causes.are_wanted {
+            return cause;
+        }
+        let note = Note::wait(request.agent, (request.kind, request.key.clone()), Awaited::Connection, Duration::ZERO);
+        let wait = self.trace.record(self.now, cause, note);
+        if let Some(obstacle) = obstacle {
+            self.trace.put_last_behind(obstacle);
+        }
+        wait
     }
 
     fn record_late_event(&mut self, watcher: Process, event: &mut WatchEvent, obstacle: RecordId) {

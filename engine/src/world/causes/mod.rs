@@ -34,6 +34,7 @@ use kernel::out::RecordId;
 use kernel::{Endpoint, Instant};
 use kubelet::{Kubelet, KubeletEvent};
 use objects::{Key, Kind};
+use protocol::balancer::Backend;
 use protocol::client::Agent;
 use protocol::event::{EtcdValue, Event, Queued};
 use protocol::metrics::MetricsEvent;
@@ -169,6 +170,16 @@ impl World {
     }
 }
 
+/// Why a client gets no connection to an API server through the balancer.
+pub(super) fn find_obstacle_to_connection(world: &World, client: Endpoint, server: u8) -> Option<RecordId> {
+    if !world.causes.are_wanted {
+        return None;
+    }
+    let explainer = Explainer::of(world);
+    let own_link = explainer.find_cut(client, Endpoint::ApiServer(server));
+    obstacles::pick_oldest([explainer.find_obstacle_to_port(server), own_link])
+}
+
 /// Finds the causes of records in the present state of the cluster.
 struct Explainer<'a> {
     cause: RecordId,
@@ -207,7 +218,7 @@ impl<'a> Explainer<'a> {
     }
 
     fn server_of(&self, client: Endpoint) -> Option<u8> {
-        self.balancer.server_of(client, self.apiservers.len())
+        self.balancer.server_of(client, self.setup)
     }
 
     /// The cause of a timer that has nothing to do with the event in which the timer was set.
@@ -247,6 +258,9 @@ impl<'a> Explainer<'a> {
             }
             (What::Reply { code: 500.., .. }, Agent::ApiServer(server), _) => {
                 Explanation::held_up_by(self.find_obstacle_to_storage(server))
+            }
+            (What::Balanced { state: Backend::Failing | Backend::Down }, Agent::ApiServer(server), _) => {
+                self.explain_failed_check(server)
             }
             (What::Wait(wait), by, Some((_, key))) => self.explain_silence(wait.awaited, by, key),
             (What::Pod { step: PodStep::PullFailed, .. }, _, Some((_, pod))) => {

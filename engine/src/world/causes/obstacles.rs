@@ -3,7 +3,7 @@
 //! An obstacle stops all messages. Of several obstacles on one path the oldest counts, because the later ones have
 //! changed nothing. Of several paths the one that was blocked last counts.
 
-use super::{Explainer, keep_only};
+use super::{Explainer, Explanation, keep_only};
 use crate::world::active_faults::Target;
 use etcd::AlarmKind;
 use kernel::Endpoint;
@@ -31,26 +31,52 @@ impl Explainer<'_> {
         pick_oldest([self.find_halt(process), self.find_cut(client, process.endpoint())])
     }
 
+    /// Why an API server does not answer the balancer, or has got SIGTERM.
+    pub(super) fn find_obstacle_to_port(&self, server: u8) -> Option<RecordId> {
+        let process = Process::ApiServer(server);
+        let stop = self.faults.find_record(&Target::Down(process));
+        self.find_obstacle_to(Endpoint::Outside, process).or(stop)
+    }
+
+    /// Why a server has failed a check of the balancer.
+    pub(super) fn explain_failed_check(&self, server: u8) -> Explanation {
+        let obstacle = self.find_obstacle_to_port(server).or_else(|| self.find_obstacle_to_storage(server));
+        let mut path = vec![Process::ApiServer(server)];
+        path.extend((0..self.etcd.len() as u8).map(Process::Etcd));
+        let place = Endpoint::ApiServer(server);
+        let links = [Target::Link(Endpoint::Outside, place), Target::Link(place, Endpoint::Outside)];
+        let slow_link = pick_oldest(links.map(|link| self.faults.find_record(&link)));
+        Explanation::of_timeout(obstacle, slow_link.or_else(|| self.find_slowdown(&path)))
+    }
+
     /// Why an API server cannot write to etcd.
     pub(super) fn find_obstacle_to_storage(&self, server: u8) -> Option<RecordId> {
         let used = self.apiservers.get(usize::from(server))?.member_for_leases();
-        find_obstacle_on_paths(used, self.etcd.len(), |member| {
+        let find = |member: u8| {
             let is_full = self.etcd.get(usize::from(member))?.store().members().alarmed(AlarmKind::NoSpace);
             let alarm = if is_full { self.causes.elections.alarm } else { None };
             let silence = self.find_obstacle_to(Endpoint::ApiServer(server), Process::Etcd(member));
             pick_oldest([alarm, silence, self.find_lack_of_leader(member)])
-        })
+        };
+        match self.setup.local_member(server) {
+            Some(member) => find(member),
+            None => find_obstacle_on_paths(used, self.etcd.len(), find),
+        }
     }
 
     /// Why a process cannot write through the API servers.
     pub(super) fn find_obstacle_to_writes(&self, process: Process) -> Option<RecordId> {
         let client = process.endpoint();
-        let on_the_way = find_obstacle_on_paths(self.server_of(client), self.apiservers.len(), |server| {
+        let find = |server: u8| {
             pick_oldest([
                 self.find_obstacle_to(client, Process::ApiServer(server)),
                 self.find_obstacle_to_storage(server),
             ])
-        });
+        };
+        let on_the_way = match self.setup.local_server(client) {
+            Some(server) => find(server),
+            None => find_obstacle_on_paths(self.server_of(client), self.apiservers.len(), find),
+        };
         pick_oldest([self.find_halt(process), on_the_way])
     }
 

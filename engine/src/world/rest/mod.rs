@@ -20,6 +20,7 @@ use self::elections::RestingElection;
 use self::nodes::RestingNode;
 use self::progress::RestingProgress;
 use super::World;
+use super::balancer::Router;
 use controllers::custom::CustomEvent;
 use controllers::{ControllerManager, ControllerManagerEvent};
 use etcd::event::{EtcdEvent, ProcessEvent};
@@ -134,6 +135,12 @@ impl World {
     pub(super) fn disturb(&mut self, part: Part) {
         if !matches!(part, Part::Node(_) | Part::Client(Endpoint::Kubelet(_))) {
             self.request_component_check();
+        }
+        if part == Part::ControlPlane {
+            self.wake_address_leases();
+        }
+        if matches!(part, Part::ControlPlane | Part::Client(Endpoint::Outside)) {
+            Router::of(self).wake_checks();
         }
         if !self.setup.outcomes_only {
             return;

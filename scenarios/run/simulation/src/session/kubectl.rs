@@ -32,13 +32,13 @@ pub(super) struct Kubectl {
     /// As they were when it started.
     files: LocalFiles,
     /// Number of the request it waits for.
-    request: Option<u64>,
+    pub(super) request: Option<u64>,
     requests: u64,
     /// Kinds that the API server serves beside the built-in ones.
     kinds: Arc<[Kind]>,
     /// Request numbers of its open watches, in the order in which they were opened.
     pub(super) streams: Vec<u64>,
-    /// Watches that it has closed and the session still has to end.
+    /// Watches that it has closed and requests that it has given up, which the session still has to end.
     pub(super) closed: Vec<u64>,
     unread: BTreeMap<u64, VecDeque<Answer>>,
     /// The apiVersion of watches that are for another version than the stored one.
@@ -145,7 +145,10 @@ impl Kubectl {
                 None => false,
             },
             Some(Call::Sleep { .. }) => self.answer(Answer::Slept { at: now }),
-            Some(_) => self.answer(Answer::Timeout { at: now }),
+            Some(_) => {
+                self.closed.extend(self.request);
+                self.answer(Answer::Timeout { at: now })
+            }
             None => false,
         }
     }

@@ -613,7 +613,7 @@ impl Session {
         let mut ignored = Vec::new();
         match &mut running.program {
             Program::Kubectl(kubectl) => {
-                kubectl.streams.drain(..).for_each(|number| self.world.unwatch(number));
+                kubectl.streams.drain(..).chain(kubectl.request).for_each(|number| self.world.unwatch(number));
                 ignored.clone_from(&kubectl.ignored);
             }
             Program::Etcdctl(etcdctl) => {
