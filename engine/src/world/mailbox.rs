@@ -6,10 +6,11 @@ use super::{World, api_clients};
 use apiserver::ApiServerEvent;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
+use protocol::client::Agent;
 use protocol::event::{Effects, Event, Queued};
 use protocol::request::{Delivery, Request};
 use protocol::status::Status;
-use protocol::trace::Note;
+use protocol::trace::{Note, What};
 
 /// A message to a client outside the cluster.
 #[derive(Clone, Debug)]
@@ -27,6 +28,9 @@ impl World {
     pub fn send(&mut self, request: Request, cause: RecordId, delay: Duration) {
         Checks::of(self).check_request(&request);
         let from = self.hosted.open(&request);
+        if matches!(request.agent, Agent::Kubectl(_)) {
+            self.remember_attempt(request.number, cause);
+        }
         let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
         self.route(from, Endpoint::ApiServer(0), delay, Queued::to_any(event, self.or_present(cause)));
     }
@@ -36,6 +40,7 @@ impl World {
     pub fn ask_health(&mut self, number: u64, path: &str, server: Option<u8>, cause: RecordId) {
         let from = Endpoint::Outside;
         let event = ApiServerEvent::Health { number, path: path.into() };
+        self.remember_attempt(number, cause);
         let cause = self.or_present(cause);
         if self.apiservers.len() > 1 {
             return self.place_call(Call { from, named: server, leaves: self.now, event, cause });
@@ -78,7 +83,12 @@ impl World {
 
     /// Adds a record for a client outside the cluster.
     pub fn note(&mut self, cause: RecordId, note: Note) -> RecordId {
-        self.trace.record(self.now, self.or_present(cause), note)
+        let has_failed = matches!(note.what, What::Exited { code } if code != 0);
+        let record = self.trace.record(self.now, self.or_present(cause), note);
+        if has_failed && let Some(obstacle) = self.find_obstacle_to_attempt(cause) {
+            self.trace.put_last_behind(obstacle);
+        }
+        record
     }
 
     /// A message of an API server arrives outside. Pods that are clients of the API share this endpoint.

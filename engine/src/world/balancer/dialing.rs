@@ -108,6 +108,9 @@ impl Router<'_> {
             let port = if is_cut_off { Port::Silent } else { self.find_port(Endpoint::Outside, server) };
             dial.last = Some((server, port));
             dial.attempts += 1;
+            for call in &dial.calls {
+                self.remember_server(call, server);
+            }
 
             match port {
                 Port::Open => {

@@ -28,6 +28,7 @@ use self::dialing::Dial;
 use self::silence::Unheard;
 use super::World;
 use super::actions::enqueue;
+use super::causes::Causes;
 use super::faults::Faults;
 use super::hanging::Hanging;
 use super::own_setups::OwnSetups;
@@ -62,7 +63,7 @@ pub(super) struct Balancer {
     /// By server. Empty with a single server, which has no balancer.
     checks: Vec<Checks>,
     /// The record with which a server was last marked down.
-    last_down: Option<RecordId>,
+    pub last_down: Option<RecordId>,
 }
 
 /// The owner of a connection.
@@ -106,6 +107,7 @@ pub(super) struct Router<'a> {
     setup: &'a Arc<Setup>,
     own_setups: &'a mut OwnSetups,
     balancer: &'a mut Balancer,
+    causes: &'a mut Causes,
     queue: &'a mut Queue<Queued>,
     network: &'a Network,
     apiservers: &'a [ApiServer],
@@ -131,6 +133,7 @@ impl World {
     pub(super) fn place_call(&mut self, call: Call) {
         let mut router = Router::of(self);
         if let Some(server) = router.find_connection(&call) {
+            router.remember_server(&call, server);
             let (from, delay, queued) = router.address(call, server);
             self.transmit(from, Endpoint::ApiServer(server), delay, queued);
         } else {
@@ -202,6 +205,7 @@ impl<'a> Router<'a> {
             setup: &world.setup,
             own_setups: &mut world.own_setups,
             balancer: &mut world.balancer,
+            causes: &mut world.causes,
             queue: &mut world.queue,
             network: &world.network,
             apiservers: &world.apiservers,
@@ -253,6 +257,12 @@ impl<'a> Router<'a> {
         self.balancer.draws += 1;
         if self.setup.rng("kube-apiserver", "goaway", "", self.balancer.draws).unit() < chance {
             self.balancer.go_away(call.client(), server);
+        }
+    }
+
+    fn remember_server(&mut self, call: &Call, server: u8) {
+        if let Some((Endpoint::Outside, number)) = read_sender(&call.event) {
+            self.causes.remember_server(number, server);
         }
     }
 

@@ -6,6 +6,7 @@
 //!
 //! All this happens only with a full trace, and never changes a run.
 
+mod commands;
 mod deliveries;
 mod elections;
 mod handover;
@@ -57,6 +58,7 @@ pub(super) struct Causes {
     freed_worker: Option<(Agent, RecordId)>,
     /// Whether the present event is the end of a wait of the node controller.
     releases_node: bool,
+    attempts: commands::Attempts,
     deliveries: deliveries::Deliveries,
     elections: elections::Elections,
     handover: handover::Handover,
