@@ -193,6 +193,7 @@ pub fn what_name(what: &What) -> &'static str {
         What::Container(_) => "container",
         What::Wait(_) => "wait",
         What::Input { .. } => "input",
+        What::Balanced { .. } => "balanced",
     }
 }
 
@@ -206,6 +207,7 @@ fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
             }
         }
         What::Restarting { after } => json.value("after", after.as_nanos()),
+        What::Balanced { state } => json.text("state", state.as_str()),
         What::Scraped { pods } => json.value("pods", pods),
         What::Rules { services, slices } => {
             json.value("services", services);

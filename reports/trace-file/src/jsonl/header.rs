@@ -13,6 +13,7 @@ use super::reader::TraceError;
 use kernel::Instant;
 use objects::{Kind, calendar, json};
 use protocol::custom::{CustomProcess, CustomSpec};
+use protocol::distribution::Distribution;
 use protocol::process::Process;
 use protocol::profiles;
 use protocol::setup::{MAX_REPLICAS, NodeSpec, SchedulerSpec, Setup};
@@ -40,6 +41,8 @@ pub struct Header {
     pub epoch: String,
     /// [`Setup::calendar`]: not zero for clusters that were saved elsewhere. [ns]
     pub calendar: i64,
+    /// The installer, such as `kind`, if the control plane runs on the first nodes.
+    pub like: Option<String>,
     pub etcd_members: u8,
     pub nodes: usize,
     /// End of the run, from the script's start. [ns]
@@ -86,6 +89,7 @@ impl Header {
             profile: setup.profile.name.to_owned(),
             epoch: rfc3339(setup.wall(zero)),
             calendar: setup.calendar,
+            like: setup.like.map(|like| like.name().to_owned()),
             etcd_members: setup.etcd_members,
             nodes: setup.nodes.len(),
             end: None,
@@ -173,6 +177,7 @@ impl Header {
         profile.name = profiles::intern_name(&self.profile);
         let mut setup = Setup::new(self.seed, 0, self.etcd_members, profile);
         (setup.shuffle_ties, setup.calendar) = (self.shuffle_ties, self.calendar);
+        setup.like = self.like.as_deref().and_then(Distribution::by_name);
         setup.nodes =
             self.node_names.iter().map(|name| NodeSpec { name: (**name).into(), ..NodeSpec::plain(0) }).collect();
         for (node, zone) in setup.nodes.iter_mut().zip(&self.zones).filter(|(_, zone)| !zone.is_empty()) {
@@ -193,8 +198,7 @@ impl Header {
         let others = self.processes.iter().filter(|name| !name.starts_with(SERVER) && !name.starts_with(MANAGER));
         let (custom, schedulers): (Vec<&String>, Vec<&String>) = others.partition(|name| name.starts_with(CUSTOM));
         if !schedulers.is_empty() {
-            let scheduler = |name: &&String| SchedulerSpec { process: (***name).into(), ..SchedulerSpec::default() };
-            setup.schedulers = schedulers.iter().map(scheduler).collect();
+            setup.schedulers = schedulers.iter().map(|name| describe_scheduler(name)).collect();
         }
         let custom = custom.iter().filter_map(|name| name.strip_prefix(CUSTOM));
         setup.custom = custom
@@ -202,6 +206,12 @@ impl Header {
             .collect();
         setup
     }
+}
+
+/// The name of a replica ends with its number.
+fn describe_scheduler(name: &str) -> SchedulerSpec {
+    let replica = name.rsplit_once('-').and_then(|(_, number)| number.parse().ok()).unwrap_or(0);
+    SchedulerSpec { process: name.into(), replica, ..SchedulerSpec::default() }
 }
 
 /// Names of nodes and processes in a trace whose header lacks them.
@@ -233,6 +243,9 @@ pub fn header(header: &Header) -> String {
     json.text("epoch", &header.epoch);
     if header.calendar != 0 {
         json.value("calendar", header.calendar);
+    }
+    if let Some(like) = &header.like {
+        json.text("like", like);
     }
     json.value("etcd_members", header.etcd_members);
     json.value("nodes", header.nodes);

@@ -14,6 +14,7 @@ use kernel::{Duration, Instant};
 use objects::definition::{Definition, Names};
 use objects::pod_terms::CpuMemory;
 use objects::{ConditionStatus, EventType, Key, Kind, Phase, Text};
+use protocol::balancer::Backend;
 use protocol::client::Agent;
 use protocol::command::Command;
 use protocol::process::Ending;
@@ -193,6 +194,7 @@ impl Reader {
                 What::Wait(Wait::new(word(Awaited::ALL, Awaited::as_str, &fields.awaited)?, nanos(fields.length)))
             }
             "input" => What::Input { text: text(&fields.text) },
+            "balanced" => What::Balanced { state: word(&Backend::ALL, Backend::as_str, &fields.state)? },
             "leading" => What::Leading,
             "ended" => What::Ended { how: word(&words.endings, Ending::as_str, &fields.how)? },
             "restarting" => What::Restarting { after: nanos(fields.after) },

@@ -409,7 +409,8 @@ fn next(what: &What) -> Option<What> {
         }
         What::Container(_) => What::Wait(Wait::new(Awaited::Watch, Duration::from_secs(2))),
         What::Wait(_) => What::Input { text: "demand".into() },
-        What::Input { .. } => return None,
+        What::Input { .. } => What::Balanced { state: protocol::balancer::Backend::Down },
+        What::Balanced { .. } => return None,
     })
 }
 

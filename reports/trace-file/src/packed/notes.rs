@@ -7,6 +7,7 @@ use super::values::{Packed, Packer, Unpacker};
 use etcd::{EtcdNote, LeaseId};
 use objects::pod_terms::CpuMemory;
 use objects::{ConditionStatus, EventType, Phase};
+use protocol::balancer::Backend;
 use protocol::client::Agent;
 use protocol::command::{Command, Effect};
 use protocol::process::Ending;
@@ -98,6 +99,7 @@ variants!(What:
     24 Container(note),
     25 Wait(wait),
     26 Input { text },
+    27 Balanced { state },
 );
 
 variants!(EtcdNote:
@@ -215,6 +217,7 @@ variants!(Phase: 0 Pending, 1 Running, 2 Succeeded, 3 Failed, 4 Unknown);
 variants!(ConditionStatus: 0 True, 1 False, 2 Unknown);
 variants!(EventType: 0 Normal, 1 Warning);
 variants!(Ending: 0 Killed, 1 Terminated, 2 LeaseLost, 3 DiskFull, 4 OutOfMemory);
+variants!(Backend: 0 Up, 1 Failing, 2 Down);
 variants!(TrafficStep: 0 Begins, 1 Loses, 2 Lost);
 variants!(Loss: 0 Refused, 1 TimedOut, 2 Reset, 3 Overloaded);
 variants!(Woken:

@@ -74,6 +74,8 @@ pub struct Fields<'a> {
     #[serde(borrow)]
     pub how: Text<'a>,
     #[serde(borrow)]
+    pub state: Text<'a>,
+    #[serde(borrow)]
     pub held: Text<'a>,
     #[serde(borrow)]
     pub measured: Text<'a>,

@@ -12,6 +12,7 @@ use wavetank_engine::etcd::EtcdNote;
 use wavetank_engine::kernel::out::RecordId;
 use wavetank_engine::objects::event::EventType;
 use wavetank_engine::objects::{ConditionStatus, Key, Kind};
+use wavetank_engine::protocol::balancer::Backend;
 use wavetank_engine::trace::note::{Change, PodState, PodStep, TrafficStep};
 use wavetank_engine::trace::{Record, What};
 use wavetank_reports::history::pods::Pods;
@@ -146,6 +147,7 @@ impl Steps {
             What::Leading => described(Weight::Notable, "became the leader"),
             What::Started => described(Weight::Notable, "started"),
             What::Ended { how } => described(Weight::Notable, format!("ended: {}", how.as_str())),
+            What::Balanced { state } => described(Weight::Notable, describe_backend(*state)),
             What::Scaling(scaling) if scaling.current != scaling.replicas => {
                 described(Weight::Change, format!("scales from {} to {}", scaling.current, scaling.replicas))
             }
@@ -263,6 +265,14 @@ fn pod_step(step: PodStep, detail: &str) -> Option<Description> {
         PodStep::Terminated => (Weight::Detail, "stopped"),
     };
     described(weight, format!("{words} {detail}").trim_end())
+}
+
+fn describe_backend(state: Backend) -> &'static str {
+    match state {
+        Backend::Up => "is up for the balancer",
+        Backend::Failing => "fails a check of the balancer",
+        Backend::Down => "is down for the balancer",
+    }
 }
 
 fn etcd_step(by: Agent, step: EtcdNote) -> Option<Description> {
