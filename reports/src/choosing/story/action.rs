@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use etcd::EtcdNote;
+use protocol::balancer::Backend;
 use protocol::command::Command;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
@@ -48,6 +49,8 @@ pub(super) enum Action {
     Loses(Box<Passing>),
     ProcessStarts,
     Leads,
+    /// The time until the balancer changes its opinion of an API server.
+    Balanced(Backend),
     /// Time passes, and the trace does not say why.
     Waits,
     /// Its requests are held back.
@@ -145,6 +148,7 @@ impl Action {
             Action::Member(note) => format!("{:?}", std::mem::discriminant(note)),
             Action::WaitsFor(_) | Action::WaitsBehind(_) | Action::IsRefused { .. } => format!("{self:?}"),
             Action::Fault(text) | Action::FaultEnds(text) | Action::Mark(text) => text.to_string(),
+            Action::Balanced(state) => state.as_str().to_owned(),
             Action::Chooses { node, .. } => node.is_some().to_string(),
             Action::Scales { from, to, .. } => format!("{from} {to}"),
             _ => String::new(),

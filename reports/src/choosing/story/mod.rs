@@ -12,6 +12,7 @@
 //! * `waits` – what an object waits for, and the troubles of the summary.
 //! * `gauge` – the size of a story's trouble, also in another run.
 //! * `components` – finds a component by its name; `outages` – its outages; `bursts` – lost requests.
+//! * `commands` – why kubectl has failed, or was slow.
 //! * `spots` – the record behind each bar of a chart.
 //! * `scope` – the records about one object.
 //! * `differences` – where two runs part; `owners` – which object belongs to which.
@@ -21,6 +22,7 @@ mod action;
 mod arrivals;
 mod bursts;
 mod chain;
+mod commands;
 mod components;
 mod differences;
 mod error;
@@ -101,7 +103,7 @@ pub struct Story {
     /// The end of an outage or of a burst of lost requests, if the trace has it. [ns]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended: Option<i64>,
-    /// The stories of earlier bursts of lost requests.
+    /// The stories of earlier bursts of lost requests, or of earlier groups of commands.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub earlier: Vec<Story>,
     /// The stories of second causes, such as the outage that has delayed a step.
@@ -236,7 +238,8 @@ impl Story {
         tell(log, object, question)
     }
 
-    /// The answer about a component, a stream of requests, or a node without its kind; `None` for any other name.
+    /// The answer about a component, kubectl, a stream of requests, or a node without its kind; `None` for any other
+    /// name.
     pub fn find_beyond_objects(log: &Log<'_>, question: &Question<'_>) -> Result<Option<Story>, NoStory> {
         let (kind, name) = question.object.split_once(['/', ' ']).unwrap_or((question.object, ""));
         // A custom resource may be called Etcd or Traffic.
@@ -245,6 +248,9 @@ impl Story {
         }
         if kind == "traffic" {
             return bursts::explain(log, name, question).map(Some);
+        }
+        if kind == commands::KUBECTL {
+            return commands::explain(log, name, question).map(Some);
         }
         if let Some(component) = Component::find(log, question.object) {
             return outages::explain(log, &component, question).map(Some);
@@ -558,6 +564,7 @@ fn span_kind(span: &Span) -> SpanKind {
         Action::Pulls { .. } => SpanKind::Image,
         Action::Member(EtcdNote::Stopped | EtcdNote::LeaderLost { .. } | EtcdNote::NoSpace) => SpanKind::Outage,
         Action::Loses(_) | Action::IsRefused { .. } => SpanKind::Outage,
+        Action::Balanced(_) => SpanKind::Waiting,
         Action::Mark(_) | Action::Measures | Action::Stabilizes | Action::Awaits { .. } => SpanKind::Waiting,
         Action::WaitsFor(_) | Action::WaitsBehind(_) | Action::WaitsToRestart | Action::Timer(_) => SpanKind::Waiting,
         action if action.is_back_off() => SpanKind::Waiting,

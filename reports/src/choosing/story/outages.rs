@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use etcd::EtcdNote;
 use go::humanize::counted;
+use protocol::balancer::Backend;
 use protocol::client::Agent;
 use protocol::process::Ending;
 use trace_file::jsonl::agent_name;
@@ -30,16 +31,19 @@ pub(super) enum ComponentState {
     Full,
     /// A fault such as a hang or a partition strikes a running process.
     Disturbed,
+    /// An API server that runs undisturbed fails the checks of the balancer.
+    Unhealthy,
     Started,
     Leading,
 }
 
 impl ComponentState {
-    const NAMES: [(ComponentState, &str); 6] = [
+    const NAMES: [(ComponentState, &str); 7] = [
         (ComponentState::Down, "Down"),
         (ComponentState::NoLeader, "NoLeader"),
         (ComponentState::Full, "Full"),
         (ComponentState::Disturbed, "Disturbed"),
+        (ComponentState::Unhealthy, "Unhealthy"),
         (ComponentState::Started, "Started"),
         (ComponentState::Leading, "Leading"),
     ];
@@ -72,8 +76,10 @@ pub(super) fn explain(log: &Log<'_>, component: &Component, question: &Question<
     let name = &component.name;
     // Prefer the summary's troubles, because an episode knows only the record with which a trouble begins.
     let is_own = |trouble: &&Trouble| matches!(trouble.about, About::Component(agent) if component.contains(agent));
-    let troubles = log.troubles.iter().filter(is_own).filter(|it| component.is_whole && it.state != TroubleState::Down);
-    let named = troubles.clone().filter(|trouble| question.state.is_some_and(|state| trouble.is_called(state)));
+    let own = log.troubles.iter().filter(is_own).filter(|it| it.state != TroubleState::Down);
+    let troubles = own.clone().filter(|it| component.is_whole && it.state != TroubleState::Unhealthy);
+    let named = own.filter(|it| component.is_whole || it.state == TroubleState::Unhealthy);
+    let named = named.filter(|trouble| question.state.is_some_and(|state| trouble.is_called(state)));
     if let Some(story) = waits::choose_trouble(log, named.collect(), question)? {
         return Ok(story);
     }
@@ -190,6 +196,7 @@ impl Episode {
             (ComponentState::Down | ComponentState::Disturbed, _) => format!("{subject} was down {period}"),
             (ComponentState::NoLeader, _) => format!("{subject} had no leader {period}"),
             (ComponentState::Full, _) => format!("{subject} had a full database, and stored no object {period}"),
+            (ComponentState::Unhealthy, _) => format!("{subject} failed the checks of the balancer {period}"),
             (ComponentState::Started, _) => format!("{subject} started at {at}"),
             (ComponentState::Leading, _) => format!("{subject} became the leader at {at}"),
         }
@@ -256,6 +263,8 @@ impl Reader<'_> {
             Act::Member(EtcdNote::Leader { member, .. }) if Agent::Etcd(member) == entry.by => {
                 self.add(ComponentState::Leading, &process, place);
             }
+            Act::Balanced(Backend::Up) => self.end(ComponentState::Unhealthy, &process, place),
+            Act::Balanced(_) if !self.is_out(&process) => self.begin(ComponentState::Unhealthy, &process, place),
             Act::Member(EtcdNote::NoSpace) => self.begin(ComponentState::Full, "etcd", place),
             _ => {}
         }
@@ -265,6 +274,11 @@ impl Reader<'_> {
         {
             self.follow_leader(entry.by, note, place);
         }
+    }
+
+    /// Whether an outage that goes on already explains why a process fails its checks.
+    fn is_out(&self, process: &str) -> bool {
+        self.open.keys().any(|(state, key)| *state == ComponentState::Disturbed || key == process)
     }
 
     fn follow_leader(&mut self, by: Agent, note: EtcdNote, place: Place) {

@@ -98,6 +98,13 @@ fn find_second_cause(log: &Log<'_>, place: Place) -> Option<SecondCause> {
         (Act::Reply { code, .. }, _) => format!("Why {component} got the error {code} at {at}:"),
         // The step of a late delivery already names the fault.
         (Act::Wait(wait), Act::FaultBegan(_) | Act::FaultEnded(_)) if wait.awaited == Awaited::Delivery => return None,
+        (Act::Wait(wait), _) if wait.awaited == Awaited::Connection => {
+            format!("Why {component} had no connection at {at}:")
+        }
+        (Act::Balanced(_), _) => {
+            delay = i64::MAX;
+            format!("A fault slowed {component} down when it failed a check at {at}. The trace has no other reason:")
+        }
         (Act::Wait(_) | Act::Member(_), Act::FaultBegan(_)) => {
             delay = i64::MAX;
             format!("A fault slowed messages down when {component} gave up at {at}. The trace has no other reason:")

@@ -184,7 +184,9 @@ impl Finder<'_> {
             None => return Vec::new(),
         };
         let episodes = list_episodes(log, &component);
-        let is_role = |place: &Place| log.entry(*place).by == agent && matches!(log.entry(*place).act, Act::Member(_));
+        let is_role = |place: &Place| {
+            log.entry(*place).by == agent && matches!(log.entry(*place).act, Act::Member(_) | Act::Balanced(_))
+        };
         list_bars(row, |start, end| {
             let role = || log.list_at(start).rfind(is_role).map(Topic::Record);
             self.find_episode(&episodes, start).or_else(role).or_else(|| self.find_takeover(&episodes, start, end))

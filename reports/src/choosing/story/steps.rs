@@ -363,6 +363,7 @@ impl Grouping<'_> {
             Act::Started => Action::ProcessStarts,
             Act::Ended(how) => Action::ProcessEnds(*how),
             Act::Leading => Action::Leads,
+            Act::Balanced(state) => Action::Balanced(*state),
             Act::Pod { step, detail } => match step {
                 PodStep::SandboxReady => Action::Prepares,
                 PodStep::PullStarted if took_time && matches!(last, Some(Action::FailsToPull { .. })) => {

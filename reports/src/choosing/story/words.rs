@@ -3,6 +3,7 @@
 use etcd::EtcdNote;
 use go::humanize::counted;
 use objects::Kind;
+use protocol::balancer::Backend;
 use protocol::client::Agent;
 use protocol::process::Ending;
 use protocol::request::{Subresource, Verb};
@@ -75,6 +76,7 @@ pub(super) fn sentence(log: &Log<'_>, span: &Span, subject: &str) -> String {
         Action::Loses(passing) => describe_loss(log, span, passing),
         Action::Begins => describe_beginning(log, span, subject),
         Action::ProcessStarts => "the process starts".to_owned(),
+        Action::Balanced(state) => describe_backend(*state).to_owned(),
         Action::Leads => "becomes the leader".to_owned(),
         Action::Waits if subject.is_empty() => "does not act yet".to_owned(),
         Action::Waits => format!("does not act on {subject} yet"),
@@ -129,6 +131,14 @@ fn describe_ending(how: Ending) -> &'static str {
         Ending::LeaseLost => "loses its lease, and exits",
         Ending::DiskFull => "cannot write to its full disk, and exits",
         Ending::OutOfMemory => "runs out of memory, and is killed",
+    }
+}
+
+fn describe_backend(state: Backend) -> &'static str {
+    match state {
+        Backend::Failing => "fails the next check of the balancer, and still gets connections",
+        Backend::Down => "gets connections until the balancer's checks have marked it down",
+        Backend::Up => "passes the checks of the balancer again",
     }
 }
 
@@ -389,6 +399,8 @@ pub(super) fn record(log: &Log<'_>, entry: &Entry) -> String {
         Act::Rules => "rules".to_owned(),
         Act::Traffic(passing) => format!("traffic {}:", passing.step.as_str()),
         Act::Leading => "leading".to_owned(),
+        Act::Exited(code) => format!("exited with code {code}"),
+        Act::Balanced(state) => format!("balanced: {}", state.as_str()),
     };
     what + &object.unwrap_or_default()
 }

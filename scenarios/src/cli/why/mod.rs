@@ -35,7 +35,8 @@ These reruns write no files.
 
 wavetank then follows the trace backwards, from the state to the command or fault that came first. The column SHARE \
 shows each step's share of the total time. Without STATE, wavetank explains the longest trouble of an object or a \
-component, or else the object's latest state or rollout. For traffic/NAME, wavetank explains each burst of lost requests.
+component, or else the object's latest state or rollout. For traffic/NAME, wavetank explains each burst of lost requests. \
+For kubectl, it explains the commands that have failed or were slow.
 
 With --scheduling, wavetank shows a scheduling attempt of a pod instead: what moved the pod into the active queue, \
 which filters rejected which nodes and why, the scores of the remaining nodes, and which pods were preempted. In a \
@@ -51,6 +52,7 @@ Examples:
   wavetank why deployment/web NotReady      why did it last lose a ready pod?
   wavetank why traffic/web                  which step lost the requests?
   wavetank why traffic/web -o proof.svg     draw the run above the run without that step
+  wavetank why kubectl                      why did commands fail, or take so long?
   wavetank why etcd --nth 1                 what caused the first outage of etcd?
   wavetank why pod/web-0 Deleted --as mermaid -o web-0.mmd
   wavetank why node/worker-2 Unknown --as waterfall -o node.png
@@ -64,11 +66,11 @@ States:
               Unschedulable, NotReady, Failing, Restarted, Evicted, Failed
   any object  Created, Changed, Deleted, and every condition and phase that the script
               function `wait` accepts, such as Complete, Ready=False or Bound
-  components  Down, NoLeader, Full, Disturbed, Started, Leading
+  components  Down, NoLeader, Full, Disturbed, Unhealthy, Started, Leading
   troubles    every word that the summary of the run prints for one, such as
               \"short of ready pods\" (or Short), or CrashLoopBackOff")]
 pub(super) struct WhyArgs {
-    /// An object such as pod/web-0 or shop:deployment/web, a component such as etcd, or traffic/NAME
+    /// An object such as pod/web-0 or shop:deployment/web, a component such as etcd, kubectl, or traffic/NAME
     #[arg(value_name = "KIND/NAME")]
     object: String,
     /// The state to explain, such as Ready or Deleted [default: the object's latest state]

@@ -6,6 +6,7 @@ use std::mem::discriminant;
 use etcd::EtcdNote;
 use kernel::sort::SharedSort;
 use objects::Kind;
+use protocol::balancer::Backend;
 use protocol::client::Agent;
 use protocol::process::{self, Ending};
 use protocol::setup::Setup;
@@ -26,6 +27,8 @@ pub(in crate::choosing::drawing) const OUT_OF_MEMORY: &str = "out of memory";
 const CORDONED: &str = "cordoned";
 /// The name of the component that stands for all registries of images.
 const REGISTRY: &str = "registry";
+/// Among so many targets of a fault are both ends of its first link, also if one is a machine with all its processes.
+const MAX_ENDS: usize = 8;
 
 #[derive(Clone, Debug)]
 pub(in crate::choosing::drawing) struct Component {
@@ -37,6 +40,15 @@ pub(in crate::choosing::drawing) struct Component {
     pub not_ready: Vec<Period>,
     /// Of a node: its conditions such as `MemoryPressure`.
     pub pressures: Vec<(&'static str, Period)>,
+    /// Of an API server: when the balancer took it for failing or down.
+    pub opinions: Vec<(Period, Backend)>,
+}
+
+/// A node of a control plane that has several.
+#[derive(Clone, Debug)]
+pub(in crate::choosing::drawing) struct Machine {
+    pub name: String,
+    pub processes: Vec<Agent>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -91,6 +103,8 @@ impl Outage {
 struct Process {
     down: Vec<(Period, Option<Ending>)>,
     leads: Vec<u64>,
+    /// Those of the balancer, each from an instant on.
+    opinions: Vec<(u64, Backend)>,
 }
 
 #[derive(Default)]
@@ -122,6 +136,7 @@ impl Reader {
             (What::Ended { how }, _) => self.ended(note.by, at, Some(*how)),
             (What::Started | What::Etcd(EtcdNote::Started), _) => self.started(note.by, at),
             (What::Leading, _) => self.processes.entry(note.by).or_default().leads.push(at),
+            (What::Balanced { state }, _) => self.processes.entry(note.by).or_default().opinions.push((at, *state)),
             (What::Etcd(EtcdNote::Stopped), _) => self.ended(note.by, at, None),
             (What::Committed { change: Change::Node { created: true, .. }, .. }, Some((_, key))) => {
                 self.nodes.entry(key.name.to_string()).or_default().is_new = true;
@@ -154,8 +169,9 @@ impl Reader {
     /// A trace that is not `full` does not say when a process got its lease.
     pub fn finish(mut self, setup: &Setup, account: &Account, end: u64, full: bool) -> (Vec<Component>, Vec<Outage>) {
         let mut all = Assembly { setup, end, components: Vec::new(), places: BTreeMap::new(), outages: Vec::new() };
-        let agents: BTreeMap<Target, Agent> =
-            processes(setup).filter(|(_, agent)| self.processes.contains_key(agent)).collect();
+        let is_recorded =
+            |agent: &Agent| self.processes.get(agent).is_some_and(|it| !it.down.is_empty() || !it.leads.is_empty());
+        let agents: BTreeMap<Target, Agent> = processes(setup).filter(|(_, agent)| is_recorded(agent)).collect();
 
         let mut off: BTreeMap<&str, Vec<Period>> = BTreeMap::new();
         let mut stopped: BTreeMap<Agent, Vec<Period>> = BTreeMap::new();
@@ -185,6 +201,9 @@ impl Reader {
         }
         for (fault, periods) in others {
             all.fault(fault, &periods);
+        }
+        for (agent, process) in &self.processes {
+            all.add_opinions(*agent, &process.opinions);
         }
         for (name, known) in &account.nodes {
             let mut node = self.nodes.remove(name).unwrap_or_default();
@@ -247,6 +266,18 @@ fn processes(setup: &Setup) -> impl Iterator<Item = (Target, Agent)> {
     all.filter_map(|process| Some((Target::of(process, setup)?, process.agent())))
 }
 
+/// Empty unless the control plane runs on several nodes.
+pub(super) fn list_machines(setup: &Setup) -> Vec<Machine> {
+    let count = setup.control_planes();
+    let mut machines = Vec::new();
+    for (node, spec) in (0..count).zip(&setup.nodes).filter(|_| count > 1) {
+        let all = (0..setup.etcd_members).map(process::Process::Etcd).chain(process::Process::control_plane(setup));
+        let own = all.filter(|process| setup.machine_of(*process) == Some(node));
+        machines.push(Machine { name: spec.name.to_string(), processes: own.map(|process| process.agent()).collect() });
+    }
+    machines
+}
+
 fn node_of(agent: Agent, setup: &Setup) -> Option<&str> {
     let (Agent::Kubelet(node) | Agent::KubeProxy(node)) = agent else { return None };
     setup.nodes.get(node as usize).map(|node| &*node.name)
@@ -270,6 +301,7 @@ impl Assembly<'_> {
                 bars: Vec::new(),
                 not_ready: Vec::new(),
                 pressures: Vec::new(),
+                opinions: Vec::new(),
             });
             self.components.len() - 1
         })
@@ -365,6 +397,25 @@ impl Assembly<'_> {
         }
     }
 
+    /// Adds what the balancer has believed of an API server, in a line below what was true.
+    fn add_opinions(&mut self, server: Agent, opinions: &[(u64, Backend)]) {
+        let ends = opinions.iter().skip(1).map(|next| next.0).chain([self.end]);
+        for (&(start, opinion), end) in opinions.iter().zip(ends) {
+            let bar = match opinion {
+                Backend::Up => continue,
+                Backend::Failing => Bar::new((start, end), Tone::NotReady, "check fails")
+                    .labelled("a check has failed, still in the balancer")
+                    .labelled("still in the balancer"),
+                Backend::Down => {
+                    Bar::new((start, end), Tone::Waiting, "marked down").labelled("marked down by the balancer")
+                }
+            };
+            let place = self.place(Part::Process(server), &deeds::name(self.setup, server));
+            self.components[place].bars.push(Bar { line: 1, ..bar });
+            self.components[place].opinions.push(((start, end), opinion));
+        }
+    }
+
     /// Adds any other fault.
     fn fault(&mut self, fault: &Fault, periods: &[Period]) {
         let label = fault.label.as_str();
@@ -388,7 +439,7 @@ impl Assembly<'_> {
 
     /// The lane of a fault: that of its first target, or of the other end of its link, as the script has called it.
     fn subject(&self, fault: &Fault) -> Option<(String, Part, String)> {
-        let mut lanes = fault.targets.values().flatten().take(2).flat_map(|target| self.lanes(target));
+        let mut lanes = fault.targets.values().flatten().take(MAX_ENDS).flat_map(|target| self.lanes(target));
         lanes.find(|(spelling, ..)| fault.names.contains(spelling))
     }
 

@@ -31,7 +31,7 @@ use trace_file::jsonl::PresentPod;
 
 pub(super) use self::actions::{Action, Actions};
 pub(super) use self::commands::{Command, Refusal, Write, stores};
-pub(super) use self::components::{Component, OUT_OF_MEMORY, Outage, Part};
+pub(super) use self::components::{Component, Machine, OUT_OF_MEMORY, Outage, Part};
 pub(super) use self::containers::{BackOff, Container, PRE_STOP, Probe, ProbeSettings, Run};
 pub(super) use self::cron_jobs::{CronJob, Job, JobState};
 pub(super) use self::deeds::{Actor, Deed, Done, ETCD, is_of_provisioner, name as name_component};
@@ -72,6 +72,7 @@ pub(super) struct Facts {
     /// In order of their start.
     pub commands: Vec<Command>,
     pub components: Vec<Component>,
+    pub machines: Vec<Machine>,
     /// In order of their start.
     pub outages: Vec<Outage>,
     /// etcd's leaders, each from an instant on; `None`: there was none.
@@ -162,6 +163,13 @@ impl Facts {
             .iter()
             .take_while(|outage| outage.period.0 <= at)
             .any(|outage| at < outage.period.1 && is_server(outage))
+    }
+
+    /// The commands of kubectl that have failed or were slow, in a run in which a check of the balancer has failed.
+    pub fn list_suffering(&self, period: Period) -> impl Iterator<Item = &Command> + Clone {
+        let has_failed_check = self.components.iter().any(|component| !component.opinions.is_empty());
+        let commands = if has_failed_check { self.commands_in(period) } else { &[] };
+        commands.iter().filter(|command| command.tool == "kubectl" && (command.failed() || command.hung()))
     }
 
     /// From a node's registration to its deletion.
@@ -329,6 +337,7 @@ impl<'a> Observer<'a> {
             marks: self.marks,
             commands,
             components,
+            machines: components::list_machines(self.setup),
             outages,
             leaders,
             elections: self.elections.finish(self.setup, first_leader, end),

@@ -3,12 +3,14 @@
 //! Each file lists `entries` for the catalogue, and names those of them that have changed in the time of a chart.
 //!
 //! * `lanes` – commands and components; `leaders` – Leases and Raft; `machines` – nodes and their disks.
+//! * `control_plane` – each machine of the control plane in one row, and the commands that its faults cost.
 //! * `requests` – traffic; `plots` – other quantities; `objects` – their lives, and the Jobs of CronJobs.
 //! * `states` – the state of any object, and any field of it; `outputs` – what repeated commands print.
 //! * `pods` – pods, one by one or counted; `parts` – the rows below a pod, which `containers` and `endpoints` draw.
 //! * `shown_pods` – which pods a default chart has; `devices` – who holds each device.
 
 mod containers;
+mod control_plane;
 mod devices;
 mod endpoints;
 mod entry;
@@ -74,6 +76,7 @@ pub(super) fn catalogue<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
 
 fn above_pods<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     let mut entries = lanes::entries(choice);
+    entries.extend(control_plane::entries(choice));
     entries.extend(machines::entries(choice));
     entries.extend(requests::entries(choice));
     entries.extend(plots::entries(choice));
@@ -88,6 +91,7 @@ fn above_pods<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
 /// The names of the rows that have changed, by kind. The catalogue may lack some of them.
 pub(super) fn list_changed(choice: &Choice<'_>) -> Vec<Vec<String>> {
     let mut kinds = vec![lanes::list_clients(choice)];
+    kinds.extend(control_plane::list_changed(choice));
     kinds.extend(lanes::list_struck(choice));
     // Give each stream its own turn among the kinds of rows, because readers want to compare the streams.
     kinds.extend(requests::list_streams(choice).into_iter().map(|name| vec![name]));

@@ -143,6 +143,8 @@ pub(super) fn count_incidents(facts: &Facts, period: Period, explained: &BTreeSe
         };
         tally.add(&command.name(), "failure", reason, [command.end]);
     }
+    let slow = facts.list_suffering(period).filter(|command| command.code == Some(0));
+    tally.add("kubectl", "slow command", String::new(), slow.map(|command| command.start));
 
     let mut statements = Vec::new();
     for (noun, subjects) in tally.counts {

@@ -43,13 +43,17 @@ pub(in crate::choosing::drawing) fn write_lines(facts: &Facts) -> Vec<String> {
     [lasting, others].concat()
 }
 
-/// The arguments of `why` for what is still wrong, or else for the largest loss, or else for the longest trouble.
+/// The arguments of `why` for what is still wrong, or else for the largest loss, or else for the longest trouble. If an
+/// API server has failed its checks, the commands that have suffered come before all but a workload.
 pub(in crate::choosing::drawing) fn suggest_question(facts: &Facts) -> Option<Vec<String>> {
     let whole = (0, facts.end);
     let summary = Summary::of(facts, whole);
     let (ended, lasting): (Vec<_>, Vec<_>) = summary.troubles.iter().partition(|trouble| trouble.stay.has_ended);
     // A workload's chain leads on to its claim, its node or a component.
     let of_workload = lasting.iter().find(|trouble| trouble.state == TroubleState::Short);
+    if of_workload.is_none() && facts.list_suffering(whole).any(|command| command.code.is_some()) {
+        return Some(vec!["kubectl".to_owned()]);
+    }
     if let Some(question) = of_workload.into_iter().chain(&lasting).find_map(|trouble| trouble.name_for_why()) {
         return Some(question);
     }

@@ -36,6 +36,8 @@ pub(crate) enum TroubleState {
     Down,
     NoLeader,
     NoRenewal,
+    /// An API server fails the checks of the balancer.
+    Unhealthy,
     Terminating,
     Failed,
     Short,
@@ -61,6 +63,7 @@ impl TroubleState {
             TroubleState::Down => ("Down", "down"),
             TroubleState::NoLeader => ("NoLeader", "without a leader"),
             TroubleState::NoRenewal => ("NoRenewal", "without a renewal of its lease"),
+            TroubleState::Unhealthy => ("Unhealthy", "failing its health checks"),
             TroubleState::Terminating => ("Terminating", "terminating"),
             TroubleState::Failed => ("Failed", "failed"),
             TroubleState::Short => ("Short", "short of ready pods"),

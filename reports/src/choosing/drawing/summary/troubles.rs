@@ -25,6 +25,7 @@ pub(in crate::choosing::drawing) fn list_troubles(facts: &Facts, period: Period)
     let mut reader = Reader { facts, end: period.1, troubles: Vec::new() };
     reader.read_etcd();
     reader.read_processes();
+    reader.read_balancer();
     reader.read_nodes();
     let outages = join(reader.troubles.iter().map(|trouble| trouble.stay.period).collect());
     for workload in facts.workloads.iter().filter(|workload| workload.has_own_troubles()) {
@@ -131,6 +132,15 @@ impl Reader<'_> {
                         self.add(about, &key.name, TroubleState::NoRenewal, (term.1, takeover));
                     }
                 }
+            }
+        }
+    }
+
+    fn read_balancer(&mut self) {
+        for server in &self.facts.components {
+            let Part::Process(agent) = server.part else { continue };
+            for period in join(server.opinions.iter().map(|(period, _)| *period).collect()) {
+                self.add(About::Component(agent), &server.name, TroubleState::Unhealthy, period);
             }
         }
     }

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use etcd::EtcdNote;
 use kernel::Instant;
 use objects::{Key, Kind};
+use protocol::balancer::Backend;
 use protocol::client::Agent;
 use protocol::command::Command;
 use protocol::process::Ending;
@@ -44,9 +45,12 @@ pub struct Log<'a> {
     entries: Vec<Entry>,
     objects: Vec<Object>,
     numbers: BTreeMap<(Kind, Key), u32>,
-    /// Faults, the starts and ends of processes, elections, the records of traffic, and the first write after etcd was
-    /// full.
+    /// Faults, the starts and ends of processes, elections, the balancer's opinions, the records of traffic, and the
+    /// first write after etcd was full.
     pub(super) landmarks: Vec<Place>,
+    /// The start and the exit of each kubectl that has ended, in the order of the exits.
+    pub(super) commands: Vec<(Place, Place)>,
+    running: BTreeMap<Agent, Place>,
     /// Each of several API servers reports every write: the place of the first report, by that of each later one.
     repeated: BTreeMap<Place, Place>,
     /// The second cause of each record that has one.
@@ -106,6 +110,7 @@ pub(super) struct Entry {
 #[derive(Debug)]
 pub(super) enum Act {
     Command(Arc<str>, Arc<Command>),
+    Exited(i32),
     FaultBegan(Arc<FaultNote>),
     FaultEnded(Arc<str>),
     Request {
@@ -140,6 +145,8 @@ pub(super) enum Act {
     Rules,
     Traffic(Box<Passing>),
     Leading,
+    /// The balancer has changed its opinion of an API server.
+    Balanced(Backend),
     /// The record's type.
     Other(&'static str),
 }
@@ -187,6 +194,8 @@ impl<'a> Log<'a> {
             objects: Vec::new(),
             numbers: BTreeMap::new(),
             landmarks: Vec::new(),
+            commands: Vec::new(),
+            running: BTreeMap::new(),
             repeated: BTreeMap::new(),
             behind: BTreeMap::new(),
             first_etcd_leader: None,
@@ -222,6 +231,12 @@ impl<'a> Log<'a> {
             }
             // It may have been restored to an earlier revision.
             (What::Etcd(EtcdNote::Started), _) => self.highest_revision = 0,
+            (What::Command { command, .. }, _) if command.is_kubectl() => {
+                self.running.insert(record.note.by, place as Place);
+            }
+            (What::Exited { .. }, _) => {
+                self.commands.extend(self.running.remove(&record.note.by).map(|start| (start, place as Place)));
+            }
             (What::Etcd(EtcdNote::Leader { .. }), _) => self.has_etcd_election = true,
             (What::Etcd(EtcdNote::Proposed { .. }), _) if !self.has_etcd_election => {
                 self.first_etcd_leader = Some(record.note.by)
@@ -235,6 +250,7 @@ impl<'a> Log<'a> {
                 | Act::Started
                 | Act::Ended(_)
                 | Act::Leading
+                | Act::Balanced(_)
                 | Act::Member(_)
                 | Act::Traffic(_)
         ) {
@@ -497,6 +513,8 @@ fn act(what: &What) -> Act {
             Act::Member(*note)
         }
         What::Leading => Act::Leading,
+        What::Exited { code } => Act::Exited(*code),
+        What::Balanced { state } => Act::Balanced(*state),
         What::Etcd(_) => Act::Etcd(jsonl::what_name(what)),
         _ => Act::Other(jsonl::what_name(what)),
     }

@@ -30,7 +30,8 @@ pub(super) const FUNCTIONS: &[Function] = &[Function {
         `state`, `why` explains the object's latest state, or the latest rollout of a Deployment, StatefulSet or \
         DaemonSet.\n\n\
         For a component such as `\"etcd\"`, `why` explains its last outage, and for `\"traffic/web\"` each burst of \
-        lost requests. If there was none, `steps` is empty. Returns a map:\n\n\
+        lost requests. For `\"kubectl\"`, it explains the commands that have failed or were slow. If there was \
+        none, `steps` is empty. Returns a map:\n\n\
         | field | value |\n\
         |---|---|\n\
         | `object`, `namespace`, `state` | the object and the state that are explained |\n\
