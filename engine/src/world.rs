@@ -13,6 +13,7 @@
 mod actions;
 mod active_faults;
 mod address_leases;
+mod adjustments;
 mod api_access;
 mod api_clients;
 mod api_services;
@@ -85,15 +86,14 @@ use controllers::custom::{CustomController, CustomEvent, ScriptMessage};
 use controllers::{ControllerManager, ControllerManagerEvent};
 use etcd::{EtcdEvent, Member};
 use kernel::out::{Action, RecordId};
-use kernel::{Endpoint, Instant, Network, Queue, Seed};
+use kernel::{Endpoint, Instant, Network, Queue};
 use kubelet::{Kubelet, KubeletEvent};
 use protocol::event::{Effects, EtcdValue, Event, Queued};
 use protocol::image_registry::Registries;
 use protocol::process::{Process, Processes};
 use protocol::request::Delivery;
-use protocol::scripted::Scripts;
 use protocol::setup::Setup;
-use protocol::trace::{Note, Origin, Record, Trace, TraceLevel};
+use protocol::trace::{Note, Origin, Trace, TraceLevel};
 use scheduler::{Scheduler, SchedulerEvent};
 
 /// A reserved watch number. A `WatchEnded` with this number is the signal to create the cluster's first objects.
@@ -164,10 +164,8 @@ pub struct World {
     backlog_until: Instant,
     /// The connections to the API servers, and the load balancer in front of them.
     balancer: balancer::Balancer,
-    /// The leases of the API servers' addresses whose renewals are skipped.
-    address_leases: address_leases::RestingLeases,
-    /// By node: the newest write to its Node that its kubelet has not seen.
-    unseen_nodes: own_nodes::UnseenNodes,
+    /// When the leases of the API servers' addresses may rest.
+    address_leases: address_leases::AddressLeases,
     /// Number of watches that kubelets have opened on other objects than pods.
     kubelet_watches: u64,
     /// The path of packets to pods: DNS, Services, routes and policies.
@@ -252,7 +250,6 @@ impl World {
             backlog_until: Instant::START,
             balancer: balancer::Balancer::new(&setup),
             address_leases: Default::default(),
-            unseen_nodes: Default::default(),
             kubelet_watches: 0,
             packets: packets::Packets::new(),
             registries: Registries::default(),
@@ -452,8 +449,11 @@ impl World {
 
     #[inline(never)]
     fn pass_to_api_server(&mut self, number: u8, event: ApiServerEvent, cause: RecordId) {
-        if matches!(event, ApiServerEvent::Advertise) && self.rest_address_lease(number) {
+        if matches!(event, ApiServerEvent::Advertise) && address_leases::skip_round(self, number) {
             return;
+        }
+        if self.apiservers.get(usize::from(number)).is_some_and(|server| server.refuses(&event)) {
+            return self.miss_server(number, event, cause);
         }
         if self.setup.outcomes_only && self.intercept(number, &event, cause) {
             return;
@@ -463,8 +463,10 @@ impl World {
         // A slow etcd can cause timeouts without any injected fault, so check the control plane's health too.
         if matches!(event, ApiServerEvent::Deadline) {
             self.because(cause, World::request_component_check);
-            self.wake_address_leases();
-            Router::of(self).wake_checks();
+            if !self.is_surely_healthy(Process::ApiServer(number)) {
+                address_leases::wake(self);
+                Router::of(self).wake_checks();
+            }
         }
 
         let mut out = self.out_of(Endpoint::ApiServer(number), self.now, cause);
@@ -526,14 +528,10 @@ impl World {
 
     #[inline(never)]
     fn pass_to_kubelet(&mut self, node: u32, event: KubeletEvent, cause: RecordId) {
-        if let KubeletEvent::NodeWritten(written) = event {
-            return self.show_node(node, written);
-        }
-        if !self.unseen_nodes.is_empty() && matches!(event, KubeletEvent::Delivery(_)) {
-            self.show_unseen_node(node);
-        }
-
         self.wake_status(node);
+        if matches!(event, KubeletEvent::StatusCheck) {
+            own_nodes::show_node(self, node);
+        }
         let mut effects = self.out_of(Endpoint::Kubelet(node), self.now, cause);
 
         // Nodes share one pool of addresses, and a kubelet cannot know how many are left. So the world passes that in.
@@ -657,39 +655,6 @@ impl World {
     /// Whether the link from one endpoint to another is cut.
     pub fn link_is_cut(&self, from: Endpoint, to: Endpoint) -> bool {
         self.network.is_cut(from, to)
-    }
-}
-
-/// Adjusting a run.
-impl World {
-    /// Replaces the seed of all random streams, to explore other outcomes on a clone.
-    pub fn reseed(&mut self, seed: u64) {
-        self.count_skipped_beats();
-        Arc::make_mut(&mut self.setup).seed = Seed(seed);
-    }
-
-    /// Replaces the functions written in scripts.
-    pub fn set_scripts(&mut self, scripts: Arc<dyn Scripts>) {
-        Arc::make_mut(&mut self.setup).scripts = scripts;
-    }
-
-    /// Sets how long an API server's work takes, in percent of the latency profile: 200 is twice as long.
-    pub fn slow_api_server(&mut self, number: u8, hundredths: u64) {
-        self.disturb_process(Process::ApiServer(number));
-        if let Some(server) = self.apiservers.get_mut(usize::from(number)) {
-            server.change_slowness(hundredths, self.now);
-            self.plan_api_work(number);
-        }
-    }
-
-    /// Removes the records so far, for example those before a script begins; the fingerprint and the ids continue.
-    pub fn forget_trace(&mut self) {
-        self.trace.forget();
-    }
-
-    /// Removes the oldest `count` records from the trace and returns them.
-    pub fn drain_trace(&mut self, count: usize) -> impl Iterator<Item = Record> + '_ {
-        self.trace.drain(count)
     }
 }
 

@@ -396,6 +396,10 @@ impl WatchCache {
         self.kinds.iter().chain(self.defined.values()).flat_map(|cache| cache.watchers.keys().copied()).collect()
     }
 
+    pub(super) fn has_watchers(&self) -> bool {
+        self.kinds.iter().chain(self.defined.values()).any(|cache| !cache.watchers.is_empty())
+    }
+
     /// The watches of one client.
     pub fn watchers_of(&self, client: Endpoint) -> Vec<WatcherId> {
         let kinds = self.kinds.iter().chain(self.defined.values());

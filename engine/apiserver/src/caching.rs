@@ -67,6 +67,7 @@ impl ApiServer {
                 }
                 Some((Own::Grant, _)) => self.granted(response, out),
                 Some((Own::Lock, _)) => self.compactor.answered(response, &mut self.storage.client, out),
+                Some((Own::Address, _)) => self.continue_round(response, setup, out),
                 Some(_) => {}
                 None if ApiServer::is_probe(id) => self.checked_health(id, response.body.is_ok(), setup, out),
                 None => self.answered(id & !super::ATTEMPTS, response, setup, out),

@@ -5,7 +5,7 @@
 //! writes on it fail, because their result is unknown; reads are repeated, and a watch is resumed. The client tries the
 //! next member at once; when all have refused, gRPC backs off: 1 s, then 1.6 times as long, ± 20 %, at most 2 min.
 //! Writes that are under way when the client turns to another member, because its watch was cancelled, stay with
-//! theirs.
+//! theirs. On a node of the control plane, a server knows only the member on that node.
 //!
 //! Models: etcd v3.6 client/v3/{client,retry,retry_interceptor,watch}.go; kubernetes v1.36.2
 //! staging/src/k8s.io/apiserver/pkg/storage/storagebackend/factory/etcd3.go.
@@ -56,10 +56,22 @@ pub enum Own {
     Release,
     /// The cancellation of a watch that is resumed.
     Cancel,
+    /// A step in the renewal of the server's address.
+    Address,
 }
 
-const OWN_KINDS: [Own; 9] =
-    [Own::Watch, Own::List, Own::Progress, Own::Probe, Own::Grant, Own::Lock, Own::Compact, Own::Release, Own::Cancel];
+const OWN_KINDS: [Own; 10] = [
+    Own::Watch,
+    Own::List,
+    Own::Progress,
+    Own::Probe,
+    Own::Grant,
+    Own::Lock,
+    Own::Compact,
+    Own::Release,
+    Own::Cancel,
+    Own::Address,
+];
 
 /// Client group of the compactor; the groups before it are those of the kinds.
 pub const COMPACTOR: u8 = Kind::ALL.len() as u8;
@@ -153,10 +165,11 @@ impl Default for EtcdClient {
 }
 
 impl EtcdClient {
-    /// The client of a new process. Each kind starts with another member.
+    /// The client of a new process.
     pub fn new(server: u8, life: u32, setup: &Setup) -> Self {
         let mut client = EtcdClient { server, life, ..EtcdClient::default() };
-        client.connections.iter_mut().for_each(|one| one.member = server % setup.etcd_members.max(1));
+        let member = client.first_member(setup);
+        client.connections.iter_mut().for_each(|one| one.member = member);
         client
     }
 
@@ -166,7 +179,7 @@ impl EtcdClient {
             return false;
         }
         self.defined.push(kind);
-        let member = self.server % setup.etcd_members.max(1);
+        let member = self.first_member(setup);
         self.connections.push(Connection { member, ..Connection::default() });
         true
     }
@@ -401,12 +414,24 @@ impl EtcdClient {
         }
     }
 
-    /// The watch of a kind was cancelled for lack of a leader; the client uses another member.
+    /// The watch of a kind was cancelled for lack of a leader; the client uses another member, if it knows one.
     fn over(&mut self, group: u8, setup: &Setup, heard: &mut Vec<Heard>) {
-        let connection = self.connection_mut(group);
-        connection.told = None;
-        connection.member = (connection.member + 1) % setup.etcd_members.max(1);
+        self.connection_mut(group).told = None;
+        self.turn_to_next_member(group, setup);
         heard.extend(self.kind(group).map(Heard::Over));
+    }
+
+    /// Servers that know several members start with different ones.
+    fn first_member(&self, setup: &Setup) -> u8 {
+        let members = setup.members_of_server(self.server);
+        members.get(usize::from(self.server) % members.len().max(1)).copied().unwrap_or(0)
+    }
+
+    fn turn_to_next_member(&mut self, group: u8, setup: &Setup) {
+        let members = setup.members_of_server(self.server);
+        let connection = self.connection_mut(group);
+        let next = members.iter().skip_while(|member| **member != connection.member).nth(1);
+        connection.member = next.or(members.first()).copied().unwrap_or(0);
     }
 
     /// A request failed on a reachable member: repeats reads, and writes that were certainly not applied.

@@ -302,6 +302,18 @@ impl ApiServer {
         wait: Duration,
         out: &mut Effects,
     ) {
+        let request = self.own_request(verb, kind, subresource, key, body);
+        out.after(wait, Event::ApiServer(self.me, ApiServerEvent::Request(request)));
+    }
+
+    pub(super) fn own_request(
+        &mut self,
+        verb: Verb,
+        kind: Kind,
+        subresource: Subresource,
+        key: Key,
+        body: Body,
+    ) -> Box<Request> {
         self.extending.sent += 1;
         let sequence = u64::from(self.life) << 32 | self.extending.sent;
         let me = Endpoint::ApiServer(self.me);
@@ -310,7 +322,7 @@ impl ApiServer {
             Kind::VALIDATING_POLICY => Some(super::policies::type_checking::MANAGER.into()),
             _ => None,
         };
-        let request = Request {
+        Box::new(Request {
             from: me,
             number: sequence,
             agent: Agent::ApiServer(self.me),
@@ -321,8 +333,7 @@ impl ApiServer {
             key,
             body,
             options: WriteOptions { manager, ..Default::default() },
-        };
-        out.after(wait, Event::ApiServer(self.me, ApiServerEvent::Request(Box::new(request))));
+        })
     }
 
     /// A definition with all its versions, as stored.

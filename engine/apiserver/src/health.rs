@@ -13,6 +13,7 @@ use serde_json::json;
 use super::{ApiServer, ApiServerEvent};
 use etcd::{KeyRange, RangeRequest, Request};
 use kernel::{Duration, Endpoint, Instant};
+use protocol::balancer::BalancerEvent;
 use protocol::event::{Effects, Event};
 use protocol::inside::InsideEvent;
 use protocol::kubelet::{Outcome, ProbeKind};
@@ -32,6 +33,8 @@ pub(super) enum Asker {
     /// A client outside the cluster, with the number of its request.
     Client(u64),
     Kubelet(ProbeKind),
+    /// The load balancer, with the number of its check.
+    Balancer(u32),
 }
 
 /// A running health check.
@@ -46,20 +49,22 @@ pub(super) struct Checking {
 }
 
 impl ApiServer {
-    /// Whether the server has received SIGTERM, and is still serving.
-    pub fn is_shutting_down(&self) -> bool {
-        self.is_shutting_down
-    }
-
     /// Whether all health checks of the server succeed, provided that etcd answers.
     pub fn is_up(&self, now: Instant) -> bool {
-        !self.is_shutting_down && self.refuse_probe(now).is_none() && self.stores_heartbeats()
+        self.refuse_probe(now).is_none() && self.stores_heartbeats()
     }
 
     pub(super) fn answer_probe(&mut self, which: ProbeKind, path: Arc<str>, setup: &Setup, out: &mut Effects) {
         match self.refuse_probe(out.now()) {
             Some(outcome) => self.tell_kubelet(which, outcome, out),
             None => self.health(Asker::Kubelet(which), path, setup, out),
+        }
+    }
+
+    pub(super) fn answer_balancer(&mut self, number: u32, path: Arc<str>, setup: &Setup, out: &mut Effects) {
+        match self.refuse_probe(out.now()) {
+            Some(_) => self.answer_check(Asker::Balancer(number), Err(Status::refused()), out),
+            None => self.health(Asker::Balancer(number), path, setup, out),
         }
     }
 
@@ -73,6 +78,10 @@ impl ApiServer {
             Asker::Client(number) => answer(Endpoint::Outside, number, result, out),
             Asker::Kubelet(which) => {
                 self.tell_kubelet(which, Outcome::Status(result.map_or_else(|status| status.code, |_| 200)), out);
+            }
+            Asker::Balancer(number) => {
+                let checked = BalancerEvent::Checked { server: self.me, number, has_passed: result.is_ok() };
+                out.send(Endpoint::Outside, Duration::ZERO, Event::Balancer(checked));
             }
         }
     }
@@ -93,7 +102,7 @@ impl ApiServer {
             return self.answer_check(asker, Err(Status::no_such_path()), out);
         }
         if plain.matches('/').count() > 1 && !plain.contains("/etcd") {
-            return self.answer_check(asker, verdict(&path, &[], self.is_shutting_down), out);
+            return self.answer_check(asker, verdict(&path, &[], self.is_shutting_down()), out);
         }
         self.checks.push(Checking { asker, path, results: Vec::new(), asked: 0 });
         self.check_next(self.checks.len() - 1, setup, out);
@@ -107,7 +116,7 @@ impl ApiServer {
             1 if ready => READINESS,
             _ => {
                 let done = self.checks.remove(place);
-                let result = verdict(&done.path, &done.results, self.is_shutting_down);
+                let result = verdict(&done.path, &done.results, self.is_shutting_down());
                 return self.answer_check(done.asker, result, out);
             }
         };

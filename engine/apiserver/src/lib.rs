@@ -21,13 +21,14 @@
 //! | lists and watches | `cache`, `caching`, `versioned_reads` |
 //! | extensions | `extending`, `webhooks`, `aggregated`, `availability` |
 //! | load | `flow_control`, `work`, `cores`, `fan_out`, `deadline` |
-//! | the process | `starting`, `connections`, `metrics`, `exposition` |
+//! | the process | `starting`, `address_lease`, `shutdown`, `connections`, `metrics`, `exposition` |
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/server/config.go (DefaultBuildHandlerChain),
 //! registry/generic/registry/store.go, storage/etcd3/store.go.
 //! Left out, in the limits as "audit": the audit log.
 
 mod absent;
+mod address_lease;
 mod addresses;
 pub mod admission;
 mod aggregated;
@@ -68,6 +69,7 @@ pub mod saved;
 mod scales;
 mod seat;
 mod selectable;
+mod shutdown;
 mod starting;
 mod stock;
 mod storage;
@@ -85,6 +87,7 @@ mod write;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+pub use self::address_lease::WokenLease;
 pub use self::availability::Remote;
 use self::bookmarks::Bookmarks;
 use self::cache::WatchCache;
@@ -128,8 +131,9 @@ pub struct ApiServer {
     unlimited: bool,
     working: work::Working,
     starting: Option<Box<Starting>>,
-    /// Whether the server has received SIGTERM, and keeps serving for its `shutdown-delay-duration`.
-    is_shutting_down: bool,
+    /// `None` until the server receives SIGTERM.
+    shutdown: Option<shutdown::Shutdown>,
+    address: address_lease::AddressLease,
     /// The priority levels. `None` until a request has been counted.
     gate: Option<Box<flow_control::Gate>>,
     fanning: fan_out::Fanning,
@@ -199,14 +203,10 @@ impl ApiServer {
             ApiServerEvent::Seats => self.seats_due(setup, out),
             ApiServerEvent::Health { number, path } => self.health(Asker::Client(number), path, setup, out),
             ApiServerEvent::Probe { which, path } => self.answer_probe(which, path, setup, out),
-            ApiServerEvent::BeginShutdown => {
-                self.is_shutting_down = true;
-                out.after(
-                    setup.flags.api_server.shutdown_delay,
-                    Event::ApiServer(self.me, ApiServerEvent::EndShutdown),
-                );
-            }
-            ApiServerEvent::EndShutdown => out.exit(),
+            ApiServerEvent::BalancerCheck { number, path } => self.answer_balancer(number, path, setup, out),
+            ApiServerEvent::Advertise => self.advertise(setup, out),
+            ApiServerEvent::BeginShutdown => self.begin_shutdown(setup, out),
+            ApiServerEvent::Shutdown(wait) => self.end_wait(wait),
             ApiServerEvent::HealthTimeout(id) => self.checked_health(id, false, setup, out),
             ApiServerEvent::Disconnected { client, before } => self.disconnected(client, before, out),
             ApiServerEvent::Checked(id) => self.checked(id, setup, out),
@@ -236,6 +236,9 @@ impl ApiServer {
                 self.compactor.plan(self.me, setup, out);
             }
         }
+        if self.is_shutting_down() {
+            self.continue_shutdown(setup, out);
+        }
     }
 
     /// Starts the process: connects to etcd, and begins to fill the caches.
@@ -254,6 +257,9 @@ impl ApiServer {
         }
 
         self.compactor.plan(self.me, setup, out);
+        if setup.has_address_leases() {
+            self.begin_advertising(setup, out);
+        }
     }
 
     /// Handles the messages of the etcd client, and keeps their buffer for the next ones.

@@ -33,8 +33,10 @@ const SIGNING: Duration = Duration::from_millis(20);
 
 /// Whether a change of a typed object concerns a controller; `exists`: it was not a deletion.
 pub(super) fn follows(kind: Kind, key: &Key, exists: bool) -> bool {
+    let is_own_service = || (&*key.namespace, &*key.name) == ("default", "kubernetes");
     match kind {
-        Kind::Service => !exists && (&*key.namespace, &*key.name) == ("default", "kubernetes"),
+        Kind::Service => !exists && is_own_service(),
+        Kind::Endpoints | Kind::EndpointSlice => is_own_service(),
         Kind::Namespace => !exists && SYSTEM_NAMESPACES.contains(&&*key.name),
         _ => false,
     }
@@ -45,8 +47,13 @@ impl ApiServer {
     pub(super) fn follow(&mut self, kind: Kind, keys: &[Key], setup: &Setup, out: &mut Effects) {
         match kind {
             Kind::Service => {
-                own_service(setup).into_iter().for_each(|object| self.recreate(object, SERVICE_PERIOD, out))
+                let [service, endpoints @ ..] = own_service(setup);
+                self.recreate(service, SERVICE_PERIOD, out);
+                if !setup.has_address_leases() {
+                    endpoints.into_iter().for_each(|object| self.recreate(object, SERVICE_PERIOD, out));
+                }
             }
+            Kind::Endpoints | Kind::EndpointSlice => self.follow_endpoints(setup, out),
             Kind::Namespace => {
                 keys.iter().for_each(|key| self.recreate(own_namespace(&key.name), NAMESPACE_PERIOD, out));
             }

@@ -88,14 +88,16 @@ impl ApiServer {
         }
     }
 
-    /// The result of every probe while the process starts; `None` afterwards.
+    pub(super) fn has_opened_port(&self, now: Instant) -> bool {
+        self.starting.as_ref().is_none_or(|starting| starting.listens_from <= now)
+    }
+
+    /// The result of every probe while the process starts, or after it has closed its port; otherwise `None`.
     pub(super) fn refuse_probe(&self, now: Instant) -> Option<Outcome> {
-        let starting = self.starting.as_deref()?;
-        if now < starting.listens_from {
-            Some(Outcome::Refused)
-        } else {
-            (!starting.is_done).then_some(Outcome::Status(500))
+        if !self.listens(now) {
+            return Some(Outcome::Refused);
         }
+        self.starting.as_ref().is_some_and(|starting| !starting.is_done).then_some(Outcome::Status(500))
     }
 
     /// The clients and the numbers of the requests that wait for the end of the start.

@@ -9,13 +9,13 @@ use super::storage::stamped;
 use super::write::Outcome;
 use super::{ApiServer, policies, registry, storage, versioned_reads};
 use etcd::Response;
-use kernel::Duration;
+use kernel::{Duration, Endpoint};
 use objects::volume::Claim;
 use objects::volume_expansion::Progress;
 use objects::{Key, Kind, Name, Object, pod_claims};
 use protocol::event::{Effects, EtcdValue, Event};
 use protocol::kubelet::KubeletEvent;
-use protocol::request::{Answer, Body, Patch, Request, Subresource, Verb};
+use protocol::request::{Answer, Body, Request, Subresource, Verb};
 use protocol::setup::Setup;
 use protocol::status::Status;
 
@@ -116,6 +116,11 @@ impl ApiServer {
             let status = Status::internal("resourceVersion should not be set on objects to be created");
             return self.reply(id, Err(status), out);
         }
+        if flight.request.kind == Kind::Node
+            && let Some(version) = version
+        {
+            show_to_kubelet(&flight.request, version, setup, out);
+        }
         if flight.request.kind == Kind::Service {
             flight.pending = Some(Pending::Write { object: object.clone(), then_delete, last });
             return self.write_service(id, current.as_deref(), (key, version, object), setup, out);
@@ -195,9 +200,6 @@ impl ApiServer {
             }
             (Pending::Reread, _) => self.absent(id, setup, out),
             (Pending::Write { object, then_delete, last }, storage::Found::Written(revision)) => {
-                if request.kind == Kind::Node {
-                    show_to_kubelet(request, setup, out);
-                }
                 if let Some(Object::PersistentVolumeClaim(claim)) = object.as_deref() {
                     show_expansion_to_kubelets(claim, &self.cache, setup, out);
                 }
@@ -242,14 +244,14 @@ impl ApiServer {
     }
 }
 
-/// A real kubelet watches its Node, and corrects a status that a user has written. That watch is not simulated.
-fn show_to_kubelet(request: &Request, setup: &Setup, out: &mut Effects) {
-    let by_user = matches!(request.body, Body::Json(_) | Body::Patch(Patch::Json(..) | Patch::Apply { .. }));
+/// A real kubelet watches its Node. A simulated one looks at it only after another client has tried to replace a
+/// `version` of the status. It is notified before the write, because a write can be applied and still fail.
+fn show_to_kubelet(request: &Request, version: u64, setup: &Setup, out: &mut Effects) {
     if request.subresource == Subresource::Status
-        && by_user
+        && !matches!(request.from, Endpoint::Kubelet(_))
         && let Some((index, _)) = (0..).zip(&setup.nodes).find(|(_, node)| node.name == request.key.name)
     {
-        out.after(Duration::ZERO, Event::Kubelet(index, KubeletEvent::NodeWritten));
+        out.after(Duration::ZERO, Event::Kubelet(index, KubeletEvent::NodeWritten(version)));
     }
 }
 

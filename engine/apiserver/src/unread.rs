@@ -69,8 +69,10 @@ impl ApiServer {
         self.cache.clients_watching(kind)
     }
 
-    /// Whether its connections to etcd for Leases and Nodes work.
+    /// Whether its connections to etcd for Leases and Nodes work, and it is not shutting down.
     pub fn stores_heartbeats(&self) -> bool {
-        self.member_for_leases().is_some() && self.storage.client.ready_member(Kind::Node).is_some()
+        !self.is_shutting_down()
+            && self.member_for_leases().is_some()
+            && self.storage.client.ready_member(Kind::Node).is_some()
     }
 }

@@ -88,6 +88,17 @@ impl Kubelet {
         }
     }
 
+    /// Lets the container of a component run another process from now on.
+    pub fn replace_component(&mut self, old: Process, new: Process) {
+        for worker in self.pods.values_mut() {
+            if let Component::Of(reported) = &mut worker.component
+                && reported.process == old
+            {
+                reported.process = new;
+            }
+        }
+    }
+
     /// The pod whose container runs a process, and the container's name.
     pub fn pod_of(&self, process: Process) -> Option<(Uid, Name)> {
         let runs = |worker: &&PodWorker| matches!(worker.component, Component::Of(of) if of.process == process);

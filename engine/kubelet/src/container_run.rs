@@ -153,7 +153,7 @@ impl PodWorker {
         let draining = self.begin_draining(n, ctx);
         let drains = draining.map(|draining| (draining.takes, 0));
         let lingers = match self.component {
-            // The simulated API server ends its container itself, after its `shutdown-delay-duration`.
+            // The simulated API server ends its container itself, when it has shut down.
             Component::Of(Reported { process: Process::ApiServer(_), .. }) => {
                 Some((Duration::from_nanos(u64::MAX / 4), 0))
             }

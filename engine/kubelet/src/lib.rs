@@ -202,8 +202,6 @@ enum Purpose {
     DeviceClaim(Uid),
     /// Reads the Node, because it already existed when the kubelet tried to register it.
     OwnNode,
-    /// Reads the Node after lease renewals have failed for a while.
-    NodeAgain,
     /// Reads the node's object, to check again whether a pod fits.
     NodeFor(Uid),
     NodeStatus,
@@ -383,7 +381,7 @@ impl Kubelet {
             KubeletEvent::Shutdown => self.begin_shutdown(setup, out),
             KubeletEvent::ShutdownGoesOn => self.continue_shutdown(setup, out),
             KubeletEvent::Directory => self.read_directory(setup, out),
-            KubeletEvent::NodeWritten => self.read_node_again(out),
+            KubeletEvent::NodeWritten(version) => return self.node.follow_from(version),
             KubeletEvent::RuntimeBack => self.runtime_back(setup, out),
             KubeletEvent::Mirror => self.sync_mirrors(setup, out),
             KubeletEvent::ClaimExpands(claim) => self.follow_expansion(*claim, setup, out),
@@ -432,6 +430,8 @@ impl Kubelet {
 
     fn watch_broke(&mut self, status: Option<&Status>, setup: &Setup, out: &mut Effects) {
         self.other_watches.broken();
+        // The watch on the Node has broken too, and begins with a list.
+        self.node.follow_from(0);
         let rewatch = Event::Kubelet(self.index, KubeletEvent::Rewatch);
         self.informer.plan_rewatch(status, self.agent(), rewatch, setup, out);
     }
@@ -458,7 +458,6 @@ impl Kubelet {
             }
             Purpose::OwnNode => self.own_node_read(reply.result, setup, out),
             Purpose::NodeFor(uid) => self.node_read_for(uid, reply.result, setup, out),
-            Purpose::NodeAgain => self.node_read_again(reply.result),
             Purpose::LeaseOwner => self.lease_owner_read(&reply.result, setup, out),
             Purpose::NodeStatus => self.status_replied(reply.result),
             Purpose::LeaseGet | Purpose::LeaseCreate | Purpose::LeaseRenew => {

@@ -32,6 +32,8 @@ pub(super) struct NodeState {
     reported_at: Instant,
     /// Whether the last report still waits for its response.
     is_reporting: bool,
+    /// A version of the Node that another client may replace. Until there is a newer one, each check looks at the Node.
+    followed: Option<u64>,
     /// What the last compared status followed from.
     compared: Option<Basis>,
     lease: Option<Arc<Object>>,
@@ -63,6 +65,7 @@ impl NodeState {
             reported: None,
             reported_at: Instant::START,
             is_reporting: false,
+            followed: None,
             compared: None,
             lease: None,
             renewals: 0,
@@ -86,6 +89,10 @@ impl NodeState {
     /// False before the first status, and while a new report could overtake the last.
     pub(super) fn may_report_now(&self) -> bool {
         self.compared.is_some() && !self.is_reporting
+    }
+
+    pub(super) fn follow_from(&mut self, version: u64) {
+        self.followed = self.followed.max(Some(version));
     }
 
     pub(super) fn learn(&mut self, node: &Node) {
@@ -296,7 +303,10 @@ impl Kubelet {
 
     /// Whether [`KubeletEvent::StatusCheck`] would do nothing but set its timer again.
     pub fn has_nothing_to_report(&self, setup: &Setup, now: Instant) -> bool {
-        self.status_is_reported(setup, now) && self.has_no_upkeep(now) && !self.network.lacks_range
+        self.status_is_reported(setup, now)
+            && self.node.followed.is_none()
+            && self.has_no_upkeep(now)
+            && !self.network.lacks_range
     }
 
     /// Records an event if the runtime has gone down or come back since the last report.
@@ -392,14 +402,6 @@ impl Kubelet {
 
     /// Sets the timer of the next renewal.
     fn lease_written(&mut self, setup: &Setup, out: &mut Effects) {
-        // The node's conditions may be Unknown by now. A real kubelet sees that in its cache, whose watch it resumes.
-        if self
-            .node
-            .last_renewal
-            .is_some_and(|last_renewal| out.now().since(last_renewal) >= setup.flags.risky_silence())
-        {
-            self.read_node_again(out);
-        }
         (self.node.last_renewal, self.node.failed_renewals) = (Some(out.now()), 0);
         out.because(Origin::Heartbeat.as_cause());
         out.after(self.wait_for_renewal(setup), Event::Kubelet(self.index, KubeletEvent::RenewLease));
@@ -413,25 +415,20 @@ impl Kubelet {
         interval + interval.fraction(jitter, 1_000)
     }
 
-    pub(super) fn read_node_again(&mut self, out: &mut Effects) {
-        let call = Call::get(Kind::Node, Key { namespace: "".into(), name: self.name.clone() });
-        let number = self.connection.send(self.agent(), call, Duration::ZERO, out);
-        self.requests.insert(number, Purpose::NodeAgain);
+    /// The key of its Node, if the next check of the status has to see that through [`Kubelet::see_node`].
+    #[inline]
+    pub fn node_to_see(&self) -> Option<Key> {
+        (self.node.followed.is_some() && !self.node.is_reporting).then(|| Key::new("", &self.name))
     }
 
-    /// Handles the node's object, read after a time without renewals or a user's write: the next report corrects
-    /// changes by other clients.
-    pub(super) fn node_read_again(&mut self, result: Outcome) {
-        if let Ok(answer) = result
-            && let Some(Object::Node(node)) = answer.object().map(|object| &**object)
-            && self.node.reported.as_ref().is_some_and(|reported| {
-                let resources =
-                    (&reported.capacity, reported.internal_ip) != (&node.status.capacity, node.status.internal_ip);
-                differs(reported, &node.status) || resources || node.meta.status_remainder().is_some()
-            })
-        {
-            self.node.reported = None;
-        }
+    /// Compares the Node, as its watch shows it, with the last report. The next check corrects what differs.
+    pub fn see_node(&mut self, node: &Node) {
+        self.node.followed.take_if(|version| *version < node.meta.resource_version);
+        self.node.reported.take_if(|reported| {
+            let resources =
+                (&reported.capacity, reported.internal_ip) != (&node.status.capacity, node.status.internal_ip);
+            differs(reported, &node.status) || resources || node.meta.status_remainder().is_some()
+        });
     }
 
     pub(super) fn renew_lease(&mut self, out: &mut Effects) {

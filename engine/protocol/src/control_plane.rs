@@ -73,9 +73,26 @@ impl Setup {
         u8::try_from(self.machine_of(process)?).ok().filter(|server| *server < self.api_servers)
     }
 
-    /// The member of etcd on an API server's own machine, which is the only one that the server uses.
+    /// The member of etcd that runs on a node.
+    pub fn member_on(&self, node: u32) -> Option<u8> {
+        let first = u8::try_from(node).ok().filter(|first| self.like.is_some() && *first < self.etcd_members)?;
+        Some(self.replaced_members.get(&node).copied().unwrap_or(first))
+    }
+
+    /// The member of etcd on an API server's own machine, at which kubeadm points the server.
     pub fn local_member(&self, server: u8) -> Option<u8> {
-        (self.like.is_some() && server < self.etcd_members).then_some(server)
+        self.member_on(server.into())
+    }
+
+    /// The members of etcd that an API server with this setup uses.
+    pub fn members_of_server(&self, server: u8) -> Vec<u8> {
+        let named = (0..u32::BITS).filter(|node| self.flags.api_server.etcd_nodes & (1 << node) != 0);
+        let named = Vec::from_iter(named.filter_map(|node| self.member_on(node)));
+        match self.local_member(server) {
+            _ if !named.is_empty() => named,
+            Some(member) => vec![member],
+            None => (0..self.etcd_members).map(|first| self.member_on(first.into()).unwrap_or(first)).collect(),
+        }
     }
 
     /// Whether the API servers keep their addresses in the Service `kubernetes` by leases in etcd.
@@ -100,7 +117,10 @@ impl Setup {
         self.like?;
         let [etcd, api_server, controller_manager, scheduler] = STATIC_PODS;
         match process {
-            Process::Etcd(n) => (n < self.etcd_members).then_some((n.into(), etcd)),
+            Process::Etcd(n) => {
+                let mut nodes = 0..u32::from(self.etcd_members);
+                nodes.find(|node| self.member_on(*node) == Some(n)).map(|node| (node, etcd))
+            }
             Process::ApiServer(n) => Some((n.into(), api_server)),
             Process::ControllerManager(n) => Some((n.into(), controller_manager)),
             Process::Scheduler(n) => {
@@ -116,8 +136,9 @@ impl Setup {
     pub fn process_of(&self, node: u32, component: &str) -> Option<Process> {
         let n = u8::try_from(node).ok();
         let schedulers = (0..self.schedulers.len() as u8).map(Process::Scheduler);
-        let all = n.map(|n| [Process::Etcd(n), Process::ApiServer(n), Process::ControllerManager(n)]);
-        let mut all = all.into_iter().flatten().chain(schedulers).chain([Process::Proxy(node)]);
+        let replicas = n.into_iter().flat_map(|n| [Process::ApiServer(n), Process::ControllerManager(n)]);
+        let member = self.member_on(node).map(Process::Etcd);
+        let mut all = replicas.chain(member).chain(schedulers).chain([Process::Proxy(node)]);
         let exists = |process: &Process| match process {
             Process::ApiServer(n) => *n < self.api_servers,
             Process::ControllerManager(n) => *n < self.controller_managers,
@@ -155,6 +176,20 @@ mod tests {
             assert_eq!(setup.process_of(node, component), Some(process));
         }
         assert_eq!((setup.process_of(1, "kube-apiserver"), setup.process_of(0, "web")), (None, None));
+    }
+
+    #[test]
+    fn a_server_uses_the_members_on_the_nodes_that_it_names_also_after_a_replacement() {
+        let mut setup = Setup::new(1, 4, 3, profiles::laptop());
+        assert_eq!(setup.members_of_server(1), [0, 1, 2]);
+        setup.like = Some(Distribution::Kind);
+        assert_eq!(setup.members_of_server(1), [1]);
+
+        setup.replaced_members.insert(1, 3);
+        assert_eq!((setup.members_of_server(1), setup.process_of(1, "etcd")), (vec![3], Some(Process::Etcd(3))));
+        assert_eq!([1, 3].map(|member| setup.machine_of(Process::Etcd(member))), [None, Some(1)]);
+        setup.flags.api_server.etcd_nodes = 0b110;
+        assert_eq!(setup.members_of_server(0), [3, 2]);
     }
 
     #[test]

@@ -102,6 +102,8 @@ pub struct ApiServerFlags {
     pub shutdown_delay: Duration,
     /// Share of the requests after which the client has to open a new connection.
     pub goaway_chance: f64,
+    /// One bit for each node that an edited `--etcd-servers` names; 0 if the flag is as it was installed.
+    pub etcd_nodes: u32,
 }
 
 /// The settings of HAProxy in front of several API servers.
@@ -232,6 +234,7 @@ impl ApiServerFlags {
         node_ports: [30_000, 32_767],
         shutdown_delay: Duration::ZERO,
         goaway_chance: 0.0,
+        etcd_nodes: 0,
     };
 }
 

@@ -37,6 +37,8 @@ pub struct Setup {
     pub etcd_members: u8,
     /// The members' names and addresses, and the first leader.
     pub formation: Formation,
+    /// By node: the member that has joined in place of the one with which the node was installed.
+    pub replaced_members: BTreeMap<u32, u8>,
     /// The installer whose system pods the cluster has; `None`: the control plane runs without pods.
     pub like: Option<Distribution>,
     /// Whether only etcd runs: no API server, no nodes.
@@ -336,6 +338,7 @@ impl Setup {
             supervised: false,
             etcd_members,
             formation: Formation::local(etcd_members),
+            replaced_members: BTreeMap::new(),
             like: None,
             only_etcd: false,
             only_scheduler: false,

@@ -47,7 +47,7 @@ fn count_connections(world: &World) -> Vec<usize> {
 
 /// What the balancer has thought of a server, and since when. [s]
 fn list_states(world: &World, server: u8) -> Vec<(Backend, u64)> {
-    let state = |record: &Record| match record.note.what {
+    let state = |record: &protocol::trace::Record| match record.note.what {
         What::Balanced { state } if record.note.by == Agent::ApiServer(server) => {
             Some((state, record.at.as_nanos() / SECOND.as_nanos()))
         }

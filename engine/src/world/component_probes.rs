@@ -13,7 +13,6 @@ use apiserver::{ApiServer, ApiServerEvent};
 use etcd::Member;
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant, Network};
-use protocol::assumption::AssumptionKind;
 use protocol::component_probe::{ComponentProbe, ProbeGet};
 use protocol::event::{EtcdValue, Event, Queued};
 use protocol::inside::InsideEvent;
@@ -43,7 +42,7 @@ pub(super) struct ComponentProbes {
     is_check_due: bool,
     /// The components whose first container has started.
     started: BTreeSet<Process>,
-    /// For each API server that has started while no member of etcd ran: when it gives up connecting.
+    /// For each API server that has started while none of its members of etcd ran: when it gives up connecting.
     dial_deadlines: BTreeMap<u8, Instant>,
     /// The components whose container runs without a connection to the rest of the cluster.
     pub(super) unconnected: BTreeSet<Process>,
@@ -60,21 +59,18 @@ impl World {
     /// Lets kubelets send the probes of the components that may fail them.
     pub(super) fn check_components(&mut self) {
         self.component_probes.is_check_due = false;
-        let members = (0..self.setup.etcd_members).map(Process::Etcd);
+        let members = (0..self.etcd.len() as u8).map(Process::Etcd);
         for process in Vec::from_iter(members.chain(Process::control_plane(&self.setup))) {
-            if self.is_running(process) && !ComponentHealth::of(self).is_surely_healthy(process) {
+            if self.is_running(process) && !self.is_surely_healthy(process) {
                 self.override_component(process, Override::Doubted);
             }
         }
-        self.report_lost_local_members();
         self.end_servers_without_etcd();
     }
 
     fn end_servers_without_etcd(&mut self) {
-        let deadlines = std::mem::take(&mut self.component_probes.dial_deadlines);
-        if ComponentHealth::of(self).runs_some_member() {
-            return;
-        }
+        let mut deadlines = std::mem::take(&mut self.component_probes.dial_deadlines);
+        deadlines.retain(|number, _| !runs_member_of(self, *number));
         for (number, deadline) in deadlines {
             let server = Process::ApiServer(number);
             if self.now < deadline {
@@ -87,20 +83,9 @@ impl World {
         }
     }
 
-    /// The manifest of an API server names only the member on its node, but the simulated server knows all members.
-    fn report_lost_local_members(&mut self) {
-        if !ComponentHealth::of(self).runs_some_member() || self.etcd.len() < 2 {
-            return;
-        }
-        for number in 0..self.setup.etcd_members {
-            let member = Process::Etcd(number);
-            let server = Process::ApiServer(number);
-            let stops_member = |part: &Fault| matches!(part, Fault::Down { process, .. } if *process == member);
-            let is_down = self.faults_in_force().any(|(_, _, parts)| parts.iter().any(stops_member));
-            if (is_down || self.is_hanging(member)) && self.is_running(server) && !self.is_hanging(server) {
-                self.report_assumption(AssumptionKind::LocalEtcd.about(server.name(&self.setup).to_string()));
-            }
-        }
+    /// Whether a running component passes every health check.
+    pub(super) fn is_surely_healthy(&self, process: Process) -> bool {
+        ComponentHealth::of(self).is_surely_healthy(process)
     }
 
     /// A container of a component has started. Any but the first may have other flags or probes.
@@ -111,7 +96,7 @@ impl World {
         if !self.component_probes.started.insert(process) || self.start_problems.contains_key(&process) {
             self.override_component(process, Override::Doubted);
             if let Process::ApiServer(number) = process
-                && !ComponentHealth::of(self).runs_some_member()
+                && !runs_member_of(self, number)
             {
                 self.component_probes.dial_deadlines.insert(number, self.now + DIAL_TIMEOUT);
                 self.push_inside(DIAL_TIMEOUT, InsideEvent::CheckComponents, self.cause);
@@ -150,7 +135,7 @@ impl World {
             _ if !is_tls => Outcome::Status(400),
             _ if !OPEN_PATHS.contains(&plain_path) => Outcome::Status(403),
             Process::ControllerManager(_) if plain_path != "/healthz" => Outcome::Status(404),
-            Process::ApiServer(number) if !is_unconnected && !ComponentHealth::of(self).is_surely_healthy(process) => {
+            Process::ApiServer(number) if !is_unconnected && !self.is_surely_healthy(process) => {
                 let event = Event::ApiServer(number, ApiServerEvent::Probe { which, path });
                 return self.push(self.now, Endpoint::Outside, Queued::to_any(event, cause));
             }
@@ -166,7 +151,7 @@ impl World {
                 .override_component(process, Override::Answers { which, outcome: Outcome::Ok, is_healthy: false });
         }
         let is_success = matches!(outcome, Outcome::Ok | Outcome::Status(200));
-        let is_healthy = is_success && ComponentHealth::of(self).is_surely_healthy(process);
+        let is_healthy = is_success && self.is_surely_healthy(process);
         let needs_etcd =
             matches!(outcome, Outcome::Status(500 | 503)) && !ComponentHealth::of(self).is_etcd_unhindered();
         let cause = if needs_etcd { ComponentHealth::of(self).find_fault_of_etcd().unwrap_or(cause) } else { cause };
@@ -198,6 +183,12 @@ impl World {
     }
 }
 
+/// Whether one of the members of etcd runs that the manifest of an API server names.
+fn runs_member_of(world: &World, server: u8) -> bool {
+    let members = world.find_next_setup(Process::ApiServer(server)).members_of_server(server);
+    members.into_iter().any(|member| world.is_running(Process::Etcd(member)))
+}
+
 /// Judges whether the components of the control plane would pass their probes.
 struct ComponentHealth<'a> {
     now: Instant,
@@ -225,10 +216,6 @@ impl<'a> ComponentHealth<'a> {
             hanging: &world.hanging,
             starved: &world.starved,
         }
-    }
-
-    fn runs_some_member(&self) -> bool {
-        self.etcd.iter().any(|member| member.running())
     }
 
     fn is_surely_healthy(&self, process: Process) -> bool {

@@ -1,11 +1,14 @@
 //! Operations on etcd members from outside the cluster: requests, metrics, disks, adding and replacing members.
 
-use super::World;
+use std::sync::Arc;
+
 use super::rest::Part;
+use super::{World, address_leases};
 use etcd::{self, EtcdEvent, Member, Response};
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint, Instant};
 use protocol::event::{EtcdValue, Event, Queued};
+use protocol::process::Process;
 
 /// A response of an etcd member to a client outside the cluster.
 #[derive(Clone, Debug)]
@@ -57,10 +60,17 @@ impl World {
     }
 
     /// Creates an etcd member that was added to the cluster, not yet started. Its number, from the response to the
-    /// addition, must be the next one.
+    /// addition, must be the next one. With the address of a node's member, it takes over that member's pod.
     pub fn add_etcd_member(&mut self, name: &str, client_urls: &str) -> u8 {
         let number = self.etcd.len() as u8;
         self.etcd.push(Member::joining(number, name, client_urls, self.setup.seed, &self.setup.profile.etcd));
+
+        let mut founders = (0..).zip(&self.setup.formation.members);
+        if let Some((node, _)) = founders.find(|(_, (.., urls))| **urls == *client_urls)
+            && put_member_on(self, node, number)
+        {
+            self.bring_component_up(Process::Etcd(number));
+        }
         number
     }
 
@@ -77,7 +87,9 @@ impl World {
                 with.come_after(place);
                 self.proxies.forget_history();
                 self.causes.forget_history();
-                Ok(Some(std::mem::replace(place, with)))
+                let before = std::mem::replace(place, with);
+                put_member_on(self, number as u32, number as u8);
+                Ok(Some(before))
             }
             None if number == next => {
                 self.etcd.push(with);
@@ -97,6 +109,7 @@ impl World {
     pub fn ask_etcd(&mut self, member: u8, number: u64, request: etcd::Request<EtcdValue>, cause: RecordId) {
         let cause = self.or_present(cause);
         self.end_rest();
+        address_leases::show_to_client(self, &request);
         let event = EtcdEvent::Request { from: Endpoint::Outside, id: number, request: Box::new(request) };
         let queued = Queued::to_any(Event::Etcd(member, event), cause);
         self.transmit(Endpoint::Outside, Endpoint::Etcd(member), Duration::ZERO, queued);
@@ -106,4 +119,15 @@ impl World {
     pub fn receive_from_etcd(&mut self) -> Option<EtcdMail> {
         self.operators.pop_front()
     }
+}
+
+/// Makes a member the process of a node's etcd pod, and so the member of that node's API server. False if the node has
+/// no such pod, or has that member already.
+fn put_member_on(world: &mut World, node: u32, member: u8) -> bool {
+    let Some(before) = world.setup.member_on(node).filter(|before| *before != member) else { return false };
+    // A member that has not learned of its removal still holds the ports.
+    world.kill(Process::Etcd(before));
+    Arc::make_mut(&mut world.setup).replaced_members.insert(node, member);
+    world.kubelets[node as usize].replace_component(Process::Etcd(before), Process::Etcd(member));
+    true
 }

@@ -151,7 +151,7 @@ fn faults_find_the_same_leases() {
     for seed in 0..20 {
         let [long, short] = [true, false].map(|every| {
             let mut world = cluster(seed, every, 1);
-            let mut rng = Seed(seed).rng(0, 0, 0, 0);
+            let mut rng = kernel::Seed(seed).rng(0, 0, 0, 0);
             for _ in 0..8 {
                 let quiet = Duration::from_millis(20_000 + rng.below(60_000));
                 run(&mut world, quiet);

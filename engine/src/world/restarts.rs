@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use apiserver::ApiServerEvent;
+use apiserver::{ApiServer, ApiServerEvent};
 use kernel::out::RecordId;
 use kernel::{Duration, Endpoint};
 use protocol::event::{Event, Queued};
-use protocol::process::Process;
+use protocol::process::{Ending, Process};
 
 use super::World;
 
@@ -23,6 +23,7 @@ impl World {
     /// Sends SIGTERM to a process. It starts again when it has ended; if it has a pod, its kubelet sees to that.
     pub fn restart_gently(&mut self, process: Process) {
         if self.terminate(process) && !self.runs_in_pod(process) {
+            self.end_idle_shutdown(process);
             self.restart_after_end(process);
         }
     }
@@ -37,6 +38,7 @@ impl World {
         if !self.restarts.remove(&process) || self.faults.keep_down(process) {
             return;
         }
+        self.because(cause, |world| world.end_idle_shutdown(process));
         if self.is_running(process) {
             self.because(cause, |world| world.restart_after_end(process));
         } else {
@@ -44,21 +46,30 @@ impl World {
         }
     }
 
-    /// Whether a process has got SIGTERM, and still serves.
+    /// Whether a process has got SIGTERM, and has not ended yet.
     pub fn is_shutting_down(&self, process: Process) -> bool {
         matches!(process, Process::ApiServer(number) if self.apiservers[usize::from(number)].is_shutting_down())
     }
 
-    /// Lets an API server go on for its `shutdown-delay-duration` after SIGTERM. False if it has none.
-    pub(super) fn delay_shutdown(&mut self, number: u8) -> bool {
+    /// Sends SIGTERM to an API server. A second signal changes nothing.
+    pub(super) fn begin_shutdown(&mut self, number: u8) {
         let process = Process::ApiServer(number);
-        let delay = self.own_setups.of(process, &self.setup).flags.api_server.shutdown_delay;
-        if delay > Duration::ZERO && !self.is_shutting_down(process) {
+        if !self.is_shutting_down(process) {
             self.processes.stop(process);
-            self.balancer.fail_checks(number, self.now);
             self.now_at(Event::ApiServer(number, ApiServerEvent::BeginShutdown), self.cause);
         }
-        delay > Duration::ZERO
+    }
+
+    /// Ends an API server that is to start again, if it has no pod and waits only for its watches. A real successor
+    /// would bind the free port while the old process still runs, but a replica has only one process here.
+    pub(super) fn end_idle_shutdown(&mut self, process: Process) {
+        if let Process::ApiServer(number) = process
+            && self.apiservers.get(usize::from(number)).is_some_and(ApiServer::awaits_only_watches)
+            && !self.runs_in_pod(process)
+            && !self.is_hanging(process)
+        {
+            self.end(process, Ending::Terminated, self.cause);
+        }
     }
 
     /// Follows `--force-new-cluster` before a member of etcd starts. False if the member ends at once.

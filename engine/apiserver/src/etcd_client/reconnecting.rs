@@ -94,20 +94,20 @@ impl EtcdClient {
     }
 
     fn probe(&mut self, group: u8, setup: &Setup, out: &mut Effects) {
-        let connection = self.connection_mut(group);
-        connection.state = State::Probing;
-        connection.member = (connection.member + 1) % setup.etcd_members.max(1);
+        self.connection_mut(group).state = State::Probing;
+        self.turn_to_next_member(group, setup);
         self.send(self.own(Own::Probe, group), group, Request::Status, Duration::ZERO, out);
         self.plan(group, CONNECT_TIMEOUT, out);
     }
 
     pub(super) fn refused(&mut self, group: u8, setup: &Setup, out: &mut Effects) {
+        let members = setup.members_of_server(self.server).len();
         let connection = self.connection_mut(group);
         if connection.state != State::Probing {
             return;
         }
         connection.refused += 1;
-        if connection.refused < setup.etcd_members {
+        if usize::from(connection.refused) < members {
             return self.probe(group, setup, out);
         }
         let failures = connection.failures;

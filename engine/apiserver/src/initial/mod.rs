@@ -13,6 +13,7 @@
 mod kubernetes;
 
 pub use self::kubernetes::{SYSTEM_NAMESPACES, own_namespace, own_service};
+pub(crate) use self::kubernetes::{list_all_addresses, own_endpoints};
 
 use std::sync::{Arc, LazyLock};
 

@@ -15,11 +15,9 @@ pub use image::full_image_name;
 pub use probe::{Outcome, ProbeKind};
 pub use program_override::{Override, ProgramOverride, StandingOverride};
 
-use std::sync::Arc;
-
 use self::pull::Failure;
 use crate::request::Delivery;
-use objects::{Key, Object, UidWords};
+use objects::{Key, UidWords};
 
 /// An event of a kubelet or of its node's container runtime.
 #[derive(Clone, Debug)]
@@ -60,8 +58,8 @@ pub enum KubeletEvent {
     Directory,
     /// Time to create missing mirror pods.
     Mirror,
-    /// Another client has written the status of the node. It stands for the kubelet's watch on its Node.
-    NodeWritten(Arc<Object>),
+    /// Another client is about to replace this version of the node's status. It stands for the watch on the Node.
+    NodeWritten(u64),
     /// The container runtime answers again.
     RuntimeBack,
     /// Time to try again to create the node's CSINode.

@@ -19,8 +19,8 @@ use std::sync::Arc;
 use self::elections::RestingElection;
 use self::nodes::RestingNode;
 use self::progress::RestingProgress;
-use super::World;
 use super::balancer::Router;
+use super::{World, address_leases};
 use controllers::custom::CustomEvent;
 use controllers::{ControllerManager, ControllerManagerEvent};
 use etcd::event::{EtcdEvent, ProcessEvent};
@@ -137,7 +137,7 @@ impl World {
             self.request_component_check();
         }
         if part == Part::ControlPlane {
-            self.wake_address_leases();
+            address_leases::wake(self);
         }
         if matches!(part, Part::ControlPlane | Part::Client(Endpoint::Outside)) {
             Router::of(self).wake_checks();

@@ -39,6 +39,8 @@ pub struct Edit {
     settings: Settings,
     /// The flags and fields whose new values are not simulated.
     pub unsimulated: Vec<String>,
+    /// For an API server: one bit for each node that an edited `--etcd-servers` names.
+    pub etcd_nodes: u32,
 }
 
 impl Written<'_> {
@@ -112,8 +114,12 @@ impl Edit {
 
     /// Makes it count from the next start of the process on.
     pub fn give_to(self, process: Process, world: &mut World) {
-        let settings = self.settings;
-        let differs = !settings.is_empty();
-        world.set_own_settings(process, differs.then_some(move |setup: &mut Setup| settings.apply(setup)));
+        let Edit { settings, etcd_nodes, .. } = self;
+        let differs = !settings.is_empty() || etcd_nodes != 0;
+        let edit = move |setup: &mut Setup| {
+            settings.apply(setup);
+            setup.flags.api_server.etcd_nodes = etcd_nodes;
+        };
+        world.set_own_settings(process, differs.then_some(edit));
     }
 }

@@ -79,8 +79,7 @@ pub(super) fn get(world: &mut World, member: u8, path: &str) -> Option<HttpReply
 
 /// The member that listens at a port of a node.
 pub(super) fn member_on_node(world: &World, node: u32, port: u16) -> Option<u8> {
-    let member = u8::try_from(node).ok().filter(|_| matches!(port, CLIENTS | METRICS))?;
-    world.setup().pod_of(Process::Etcd(member)).map(|_| member)
+    world.setup().member_on(node).filter(|_| matches!(port, CLIENTS | METRICS))
 }
 
 /// The member to which a forwarded port leads. The pods of the control plane share their node's network.

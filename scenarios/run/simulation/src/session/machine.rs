@@ -314,7 +314,7 @@ pub(super) fn listener(endpoint: &str, world: &World) -> Option<u8> {
     let here = place == "127.0.0.1:2379" && (world.setup().like.is_some() || secure && !world.setup().only_etcd);
     let on_node = |member: &Member<EtcdValue>| format!("{}:2379", world.setup().node_ip(member.number().into()));
     let at = |member: &&Member<EtcdValue>| match here {
-        true => member.number() == 0,
+        true => member.number() == world.setup().member_on(0).unwrap_or(0),
         false if world.setup().like.is_some() && secure && place == on_node(member) => true,
         false => listens(member.client_urls(), endpoint),
     };

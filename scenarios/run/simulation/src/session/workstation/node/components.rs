@@ -221,17 +221,20 @@ impl Checking<'_> {
     }
 
     /// The way from the API server to etcd. Of two flags that disagree, the one that was changed is wrong.
-    fn check_connection(&self, component: &Component<'_>) -> Result<(), StartProblem> {
+    fn check_connection(&mut self, component: &Component<'_>) -> Result<(), StartProblem> {
         let is_changed = |flag: &str| component.flags.get(flag) != component.before.1.get(flag);
         match (component.name, component.flags.get(SERVERS)) {
             (API_SERVER, None) => Err(failure(API_SERVER, "--etcd-servers must be specified")),
             (API_SERVER, Some(servers)) if is_changed(SERVERS) => {
-                let is_member = |url: &str| {
-                    let host = url.strip_prefix("https://").and_then(|rest| rest.split(':').next()).unwrap_or_default();
-                    let mut addresses = (0..self.setup.control_planes()).map(|node| self.setup.node_ip(node));
-                    matches!(host, "127.0.0.1" | "localhost") || addresses.any(|address| address.to_string() == host)
+                let find_node = |url: &str| {
+                    let host = url.strip_prefix("https://")?.split(':').next()?;
+                    let is_own = matches!(host, "127.0.0.1" | "localhost");
+                    let mut nodes = 0..self.setup.control_planes();
+                    if is_own { Some(self.node) } else { nodes.find(|it| self.setup.node_ip(*it).to_string() == host) }
                 };
-                if self.ports_agree && servers.split(',').any(is_member) {
+                let nodes = servers.split(',').filter_map(find_node).fold(0_u32, |bits, node| bits | (1 << node));
+                if self.ports_agree && nodes != 0 {
+                    self.edit.etcd_nodes = nodes;
                     return Ok(());
                 }
                 let server = servers.rsplit("://").next().unwrap_or_default();
