@@ -87,8 +87,8 @@ impl World {
         self.transmit(client, place, Duration::ZERO, Queued::to_any(event, self.cause));
     }
 
-    /// An event has arrived at a server that has ended. If it is a request, its client gets no answer from a machine
-    /// without power, a new connection from the balancer, or else a refusal.
+    /// An event has arrived at a server that has ended or closed its port. If it is a request, its client gets no
+    /// answer from a machine without power, a new connection from the balancer, or else a refusal.
     pub(in crate::world) fn miss_server(&mut self, server: u8, event: ApiServerEvent, cause: RecordId) {
         let Some((client, number)) = read_sender(&event) else { return };
         let incarnation = self.processes.incarnation(client);
