@@ -58,7 +58,8 @@ impl Explainer<'_> {
             let silence = self.find_obstacle_to(Endpoint::ApiServer(server), Process::Etcd(member));
             pick_oldest([alarm, silence, self.find_lack_of_leader(member)])
         };
-        match self.setup.local_member(server) {
+        // An edited manifest may name other members.
+        match self.setup.local_member(server).filter(|local| used.is_none_or(|used| used == *local)) {
             Some(member) => find(member),
             None => find_obstacle_on_paths(used, self.etcd.len(), find),
         }
