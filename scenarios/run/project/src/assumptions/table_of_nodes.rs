@@ -92,16 +92,6 @@ pub(super) const ROWS: [Row; AssumptionKind::JobStart as usize - AssumptionKind:
         setting: Some("run `df` or `rm` in a pod that mounts the folder"),
     },
     Row {
-        kind: AssumptionKind::LocalEtcd,
-        id: "local-etcd",
-        when: "In a cluster with several control plane nodes, a fault stops or freezes a member of etcd while the API \
-               server on its node runs.",
-        then: "That API server uses the other members. With kubeadm's `--etcd-servers` it fails with its member.",
-        what: "{object} has lost the member of etcd on its node",
-        assumed: "it is assumed to use the other members",
-        setting: Some("`crash` for that API server too"),
-    },
-    Row {
         kind: AssumptionKind::UnreadColumn,
         id: "unread-column",
         when: "A [file of jobs](jobs.md) has a column whose heading `submit_jobs` does not know.",

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use super::error::SettingError;
 use super::row::{Component, Row};
-use super::tables::{API_SERVER, COMPONENTS, ETCD, FORCE_NEW_CLUSTER, KUBELET, find_component};
+use super::tables::{API_SERVER, COMPONENTS, ETCD, FORCE_NEW_CLUSTER, HAPROXY, KUBELET, find_component};
 use super::value::{Given, Syntax};
 use super::values::Settings;
 use crate::{duration, hints};
@@ -20,11 +20,13 @@ pub fn is_name(name: &str) -> bool {
 /// Whether a name is meant for a component, even if it is misspelt. A Helm value such as `etcd.replicaCount` is not.
 pub fn resembles_name(name: &str) -> bool {
     let Some((first, rest)) = name.split_once('.') else { return name.contains('-') && find_owner(name).is_some() };
+    // HAProxy's names are everyday words, and charts have such values as `proxy.retries` or `haproxy.timeout.check`.
     let Ok(component) = find_component(first) else {
         let is_misspelt = hints::closest(first, COMPONENTS.map(|it| it.name)).is_some();
-        return is_misspelt && COMPONENTS.iter().any(|it| it.row(rest).is_some());
+        return is_misspelt && find_owner(rest).is_some_and(|owner| owner.name != HAPROXY.name);
     };
-    let is_near = |known: &str| strsim::osa_distance(known, rest) <= 2;
+    let tolerance = if first == HAPROXY.name { 0 } else { 2 };
+    let is_near = |known: &str| strsim::osa_distance(known, rest) <= tolerance;
     let is_like_flag = (rest.contains('-') || rest.contains('_') && first == KUBELET.name) && !rest.contains('.');
     is_like_flag || component.rows.iter().flat_map(Row::list_names).any(is_near)
 }

@@ -157,6 +157,10 @@ impl Row {
         Row { simulated: (lowest, self.simulated.1), ..self }
     }
 
+    pub(super) const fn simulated_to(self, highest: f64) -> Row {
+        Row { simulated: (self.simulated.0, highest), ..self }
+    }
+
     pub(super) const fn zero_is(self, value: &'static str) -> Row {
         Row { zero: Some(value), ..self }
     }

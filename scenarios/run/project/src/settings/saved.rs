@@ -16,7 +16,7 @@ use super::edited::Written;
 use super::flags::Flags;
 use super::row::{Component, Row};
 use super::saved_flags::find_flags;
-use super::tables::{API_SERVER, COMPONENTS, FORCE_NEW_CLUSTER, PROXY, SCHEDULER, SHOWN_BY_NODES};
+use super::tables::{API_SERVER, COMPONENTS, FORCE_NEW_CLUSTER, HAPROXY, PROXY, SCHEDULER, SHOWN_BY_NODES};
 use super::value::{Given, Syntax, to_text};
 use super::values::Settings;
 
@@ -45,7 +45,8 @@ pub(crate) fn read_saved(saved: &Saved, described: &Settings, has_scheduler: boo
 
     let mut settings = Settings::default();
     let mut assumptions = Vec::from_iter(saved.version.as_deref().and_then(compare_version));
-    for component in COMPONENTS {
+    // A pod of HAProxy has its settings in a file, which a saved cluster lacks.
+    for component in COMPONENTS.into_iter().filter(|component| component.name != HAPROXY.name) {
         let (simulated, others) = reader.read_component(component);
         settings.extend(simulated);
         for name in others {

@@ -2,6 +2,7 @@
 
 mod api_server;
 mod etcd;
+mod haproxy;
 mod kubelet;
 mod manager;
 mod proxy;
@@ -9,6 +10,7 @@ mod scheduler;
 
 pub(super) use self::api_server::API_SERVER;
 pub(super) use self::etcd::{ETCD, FORCE_NEW_CLUSTER};
+pub(super) use self::haproxy::HAPROXY;
 pub use self::kubelet::KUBELET;
 pub(super) use self::kubelet::SHOWN_BY_NODES;
 pub(crate) use self::kubelet::{MAX_PODS, limit_pods_of_nodes};
@@ -18,7 +20,8 @@ use super::error::SettingError;
 use super::row::{Component, Rule};
 use crate::hints;
 
-pub(crate) static COMPONENTS: [&Component; 6] = [&manager::MANAGER, &SCHEDULER, &API_SERVER, &ETCD, &KUBELET, &PROXY];
+pub(crate) static COMPONENTS: [&Component; 7] =
+    [&manager::MANAGER, &SCHEDULER, &API_SERVER, &ETCD, &KUBELET, &PROXY, &HAPROXY];
 
 // Kubernetes: client-go's NewLeaderElector.
 const LEASE_OUTLASTS_DEADLINE: Rule = Rule {
