@@ -65,6 +65,8 @@ pub struct ApiCall {
     pub timeout: Option<u64>,
     /// The user, if it is not the administrator; see [`crate::identity`].
     pub user: Option<String>,
+    /// The host that the client has named, with its port if it has one; `None` for the cluster's usual address.
+    pub server: Option<String>,
     /// A path of the server with its query, such as `/readyz`, in place of the fields that name objects. The body and
     /// the answer are text.
     pub raw: Option<String>,

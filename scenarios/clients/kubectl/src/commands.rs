@@ -68,6 +68,7 @@ pub(crate) fn dispatch(session: &mut Session) -> Step<()> {
     if !is_local {
         let selected = config::select(session, &args)?;
         session.globals.context_namespace = selected.namespace;
+        session.globals.server = selected.server;
         session.user = config::identity::acting(selected.user, &args)?;
     }
     writing::check_flags(session, &args)?;

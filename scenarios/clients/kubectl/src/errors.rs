@@ -52,8 +52,8 @@ pub(crate) enum Failure {
     Usage(String, String),
     /// Invalid flags: message and command.
     Flag(String, String),
-    /// Connection refused.
-    Refused,
+    /// The connection to this address is refused.
+    Refused(String),
     /// The server cannot be reached, with the reason.
     Unreachable(String),
     /// Several failures.
@@ -166,7 +166,7 @@ impl Failure {
             | Failure::UnknownKind { message: text, .. } => text.clone(),
             Failure::Usage(text, command) => format!("{text}\nSee '{command} -h' for help and examples"),
             Failure::Flag(text, command) => format!("{text}\nSee '{command} --help' for usage."),
-            Failure::Refused => format!("dial tcp {SERVER}: connect: connection refused"),
+            Failure::Refused(server) => format!("dial tcp {server}: connect: connection refused"),
             Failure::Unreachable(why) => why.clone(),
             Failure::Many(failures) => {
                 let texts: Vec<String> = failures.iter().map(Failure::text).collect();
@@ -205,7 +205,7 @@ impl Failure {
     /// `fmt.Errorf("PREFIX %v", err)`: keeps only the text.
     pub fn prefixed(self, prefix: &str) -> Failure {
         match self {
-            Failure::Refused | Failure::Unreachable(_) => self,
+            Failure::Refused(_) | Failure::Unreachable(_) => self,
             Failure::NotSimulated(text) => Failure::NotSimulated(format!("{prefix} {text}")),
             other => Failure::Message(format!("{prefix} {}", other.text())),
         }
@@ -244,8 +244,8 @@ fn standard(failure: &Failure) -> Option<String> {
                 reason => format!("Error from server ({reason}): {message}"),
             })
         }
-        Failure::Refused => {
-            Some(format!("The connection to the server {SERVER} was refused - did you specify the right host or port?"))
+        Failure::Refused(server) => {
+            Some(format!("The connection to the server {server} was refused - did you specify the right host or port?"))
         }
         Failure::Unreachable(why) => Some(format!("Unable to connect to the server: {why}")),
         _ => None,

@@ -63,6 +63,8 @@ pub(crate) struct Globals {
     pub namespace: Option<String>,
     /// The namespace of the context.
     pub context_namespace: Option<String>,
+    /// The address of --server or of the kubeconfig's cluster, unless it is the usual one.
+    pub server: Option<String>,
     /// --request-timeout. [ns]
     pub request_timeout: Option<u64>,
     /// -v

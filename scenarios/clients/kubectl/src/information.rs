@@ -94,7 +94,7 @@ fn block(title: &str, version: &Value, fields: &[&str]) -> String {
 
 /// `kubectl cluster-info`, without colours.
 pub(crate) fn cluster_info(session: &mut Session, _: &Args) -> Step<()> {
-    let server = format!("https://{}", super::errors::SERVER);
+    let server = format!("https://{}", session.globals.server.as_deref().unwrap_or(super::errors::SERVER));
     let call = ApiCall {
         label_selector: Some("kubernetes.io/cluster-service=true".into()),
         ..Resource::SERVICES.call(ApiVerb::List, Some("kube-system"))

@@ -1,7 +1,8 @@
 //! Kubeconfig files: clusters, users and contexts.
 //!
-//! The simulated cluster is reached under any server address. `minikube`, `docker-desktop`, `kind-…` and other names of
-//! local clusters stand for it as well, so that commands written for such a cluster work here.
+//! The simulated cluster is reached under any server address; that of a control plane node leads to its own server.
+//! `minikube`, `docker-desktop`, `kind-…` and other names of local clusters stand for the cluster as well, so that
+//! commands written for such a cluster work here.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;

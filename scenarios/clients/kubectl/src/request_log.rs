@@ -108,7 +108,7 @@ impl<'a> RequestLog<'a> {
     }
 
     fn url(&self) -> String {
-        format!("https://{SERVER}{}", target(self.call))
+        format!("https://{}{}", self.call.server.as_deref().unwrap_or(SERVER), target(self.call))
     }
 
     fn verb_and_url(&self) -> String {

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use api::json::text;
 use serde_json::{Map, Value};
 
-use super::errors::Failure;
+use super::errors::{Failure, SERVER};
 use super::flags::Args;
 use super::kubeconfig::{Config, DEFAULT_FILE, Kubeconfigs};
 use super::replay::{Session, Step};
@@ -102,9 +102,11 @@ pub(crate) struct Selected {
     pub namespace: Option<String>,
     /// `None`: the administrator.
     pub user: Option<String>,
+    /// `None`: the usual address.
+    pub server: Option<String>,
 }
 
-/// Resolves `--kubeconfig`, `--context`, `--cluster`, `--user` and `--token`.
+/// Resolves `--kubeconfig`, `--context`, `--cluster`, `--server`, `--user` and `--token`.
 pub(crate) fn select(session: &mut Session, args: &Args) -> Step<Selected> {
     if let Some(pod) = session.process().program.pod.as_ref().filter(|_| !args.has("kubeconfig")) {
         // There is no kubeconfig that could have these names.
@@ -115,7 +117,8 @@ pub(crate) fn select(session: &mut Session, args: &Args) -> Step<Selected> {
         }
         let token = args.global("token").or(pod.token.as_deref());
         let user = token.map(api::identity::of_token).ok_or_else(no_server)?;
-        return Ok(Selected { namespace: pod.namespace.clone(), user: Some(user) });
+        let server = args.global("server").and_then(read_address);
+        return Ok(Selected { namespace: pod.namespace.clone(), user: Some(user), server });
     }
     let Some(mut config) = load(session, args)? else {
         return Err(Failure::message(format!("stat {}: no such file or directory", path(args))).into());
@@ -146,7 +149,15 @@ pub(crate) fn select(session: &mut Session, args: &Args) -> Step<Selected> {
         ))
         .into());
     }
-    Ok(Selected { namespace, user: recognised })
+    let of_cluster = config.clusters.get(cluster).map(|entry| text(entry, "/server"));
+    let server = args.global("server").filter(|url| !url.is_empty()).or(of_cluster).and_then(read_address);
+    Ok(Selected { namespace, user: recognised, server })
+}
+
+/// The host and port of a server's URL, unless they are the usual ones.
+fn read_address(url: &str) -> Option<String> {
+    let address = url.split_once("://").map_or(url, |(_, rest)| rest).split('/').next()?;
+    (!address.is_empty() && address != SERVER).then(|| address.to_owned())
 }
 
 fn add_implied_context(session: &mut Session, config: &mut Config, name: &str) -> Step<()> {

@@ -14,7 +14,7 @@ use kernel::Seed;
 use replay::{Reading, ReadingKind};
 use serde_json::Value;
 
-use super::errors::Failure;
+use super::errors::{Failure, SERVER};
 use super::flags::Globals;
 use super::kubeconfig::Kubeconfigs;
 use super::request_log::{self, RequestLog};
@@ -228,6 +228,8 @@ impl<'a, 'f> Session<'a, 'f> {
         }
         call.timeout = call.timeout.or(self.globals.request_timeout);
         call.user.clone_from(&self.user);
+        call.server.clone_from(&self.globals.server);
+        let server = call.server.as_deref().unwrap_or(SERVER);
         let mut tries = 0;
         loop {
             match self.send(&call)? {
@@ -262,10 +264,10 @@ impl<'a, 'f> Session<'a, 'f> {
                     return Err(Failure::Unreachable(why.into()).into());
                 }
                 Answer::Timeout { .. } => {
-                    let why = format!("dial tcp {}: i/o timeout", super::errors::SERVER);
+                    let why = format!("dial tcp {server}: i/o timeout");
                     return Err(Failure::Unreachable(why).into());
                 }
-                Answer::ConnectionRefused { .. } => return Err(Failure::Refused.into()),
+                Answer::ConnectionRefused { .. } => return Err(Failure::Refused(server.to_owned()).into()),
                 Answer::Broken { .. } => return Err(Failure::Unreachable("unexpected EOF".into()).into()),
                 Answer::Event { .. } | Answer::StreamEnded { .. } | Answer::Slept { .. } => {
                     return Err(out_of_order());

@@ -30,7 +30,7 @@ use wavetank_engine::trace::Note;
 use wavetank_engine::world::Mail;
 
 use self::commands::Running;
-pub(super) use self::http::HttpClient;
+pub(super) use self::http::{HttpClient, HttpSender};
 use self::shown::Shown;
 use super::dial::{self, Dial, Job};
 use super::real_controllers::Supervisor;
@@ -70,6 +70,11 @@ impl Callers {
     /// Whether the cluster is served, so that its time follows the clock already.
     pub(super) fn is_served(&self) -> bool {
         self.heard
+    }
+
+    /// Whether no request is open.
+    pub(super) fn is_unused(&self) -> bool {
+        self.open.is_empty()
     }
 
     /// Whether no answer waits to be handled.
@@ -174,11 +179,12 @@ impl Session {
                 return self.callers.tell(id, None);
             }
             self.next_request += 1;
-            self.world.ask_health(number, path, record);
+            let server = translate::find_server(&caller.call, self.world.setup());
+            self.world.ask_health(number, path, server, record);
             self.callers.open.insert(number, caller);
             return;
         }
-        match translate::request(&caller.call, &kinds, number, agent, self.callers.made) {
+        match translate::request(&caller.call, &kinds, number, agent, self.callers.made, self.world.setup()) {
             Ok(request) => {
                 self.next_request += 1;
                 caller.kind = Some(request.kind);

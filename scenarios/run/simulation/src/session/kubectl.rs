@@ -307,7 +307,7 @@ impl Kubectl {
                     return asked;
                 }
                 self.requests += 1;
-                match translate::request(&call, &self.kinds, number, agent, self.requests) {
+                match translate::request(&call, &self.kinds, number, agent, self.requests, world.setup()) {
                     Ok(request) => {
                         *next += 1;
                         if call.verb == ApiVerb::Watch {

@@ -630,6 +630,7 @@ impl Session {
         let record = running.record;
         let agent = running.agent;
         self.world.note(record, Note::new(agent, What::Exited { code }));
+        self.give_up_raw(process);
         self.note_ignored(ignored);
         self.client_ended(process);
     }

@@ -16,6 +16,7 @@ use wavetank_engine::protocol::request::{
     WriteOptions,
 };
 use wavetank_engine::protocol::user::User;
+use wavetank_engine::setup::Setup;
 
 use crate::ignored::{self, Ignored};
 
@@ -26,6 +27,7 @@ pub(super) fn request(
     number: u64,
     agent: Agent,
     sequence: u64,
+    setup: &Setup,
 ) -> Result<Request, Value> {
     let kind = kind(call, kinds).ok_or_else(|| not_simulated(call))?;
     let content = |call: &ApiCall| content(call, kind);
@@ -106,6 +108,7 @@ pub(super) fn request(
     let version = other_version(call, kind).map(Into::into);
     let options = WriteOptions {
         retries: 0,
+        server: find_server(call, setup),
         throttling: None,
         dry_run: call.dry_run,
         field_validation,
@@ -115,6 +118,13 @@ pub(super) fn request(
         source,
     };
     Ok(Request { from: Endpoint::Outside, number, agent, sequence, verb, kind, subresource, key, body, options })
+}
+
+/// The API server on the node that a call names by its address or its name. Any other host is the whole cluster.
+pub(super) fn find_server(call: &ApiCall, setup: &Setup) -> Option<u8> {
+    let host = call.server.as_deref()?.split(':').next()?;
+    let named = setup.nodes.iter().position(|node| *node.name == *host).map(|node| setup.node_ip(node as u32));
+    setup.server_at(named.or_else(|| host.parse().ok())?)
 }
 
 /// The kind of a request's objects; `kinds` are those beside the built-in ones.

@@ -12,15 +12,16 @@ use api::endpoints::{self, Endpoints, Heading, Kinds, Response, Route, paths, pr
 use api::{Answer, ApiCall, ApiVerb, Asked, Discovered, http_text, identity};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::Value;
+use wavetank_engine::World;
 use wavetank_engine::client::Agent;
 use wavetank_engine::container::{HttpReply, HttpRequest, NetError, Reply};
 use wavetank_engine::inside::Caller;
-use wavetank_engine::kernel::Duration;
+use wavetank_engine::kernel::{Duration, Endpoint};
 use wavetank_engine::objects::{Kind, json};
 use wavetank_engine::world::ApiRequest;
 
 use super::super::process::Wake;
-use super::super::{ProcessId, Session, wall};
+use super::super::{ProcessId, Session, translate, wall};
 use super::{CALLERS, CallId, kubelet};
 
 /// Numbers of these requests begin here, above those that real clients get.
@@ -54,6 +55,31 @@ pub(in crate::session) enum HttpClient {
     Network(Caller, std::net::Ipv4Addr),
 }
 
+/// Who sends a request, and where.
+#[derive(Clone)]
+pub(in crate::session) struct HttpSender {
+    client: HttpClient,
+    /// The user for whom kubectl sends it; otherwise its own credentials count.
+    user: Option<String>,
+    /// The API server whose own address it has named.
+    server: Option<u8>,
+    /// Whether a server has just answered it.
+    has_heard: bool,
+}
+
+impl HttpSender {
+    pub fn new(client: HttpClient, user: Option<String>, server: Option<u8>) -> Self {
+        HttpSender { client, user, server, has_heard: false }
+    }
+
+    /// Whether it would surely get an answer, so that a response that is known at once needs no request.
+    fn is_answered(&self, world: &World) -> bool {
+        let is_hindered = || world.unhealthy_links().iter().any(|(from, to)| [from, to].contains(&&Endpoint::Outside));
+        let names_one_of_several = self.server.is_some() && world.setup().api_servers > 1;
+        self.has_heard || !names_one_of_several && world.has_answering_api_server() && !is_hindered()
+    }
+}
+
 #[derive(Clone)]
 struct Open {
     client: HttpClient,
@@ -71,8 +97,8 @@ enum Awaited {
     Path,
     Program,
     Objects(Box<Wanted>),
-    /// Any answer of the server, after which this request of this user begins anew.
-    Server(Box<HttpRequest>, Option<String>),
+    /// Any answer of the server, after which this request begins anew.
+    Server(Box<HttpRequest>, HttpSender),
 }
 
 impl Session {
@@ -106,18 +132,30 @@ impl Session {
         let method = call.verb.method().to_owned();
         let path = call.raw.clone().unwrap_or_default();
         let request = HttpRequest { method, tls: true, path, headers, body: body.into(), ..HttpRequest::default() };
-        self.ask_http(HttpClient::Kubectl(process), &request, Some(call.user.clone().unwrap_or_default()));
+        let user = Some(call.user.clone().unwrap_or_default());
+        let server = translate::find_server(call, self.world.setup());
+        self.ask_http(HttpSender::new(HttpClient::Kubectl(process), user, server), &request);
     }
 
-    /// Sends a request. `user`: the one for whom kubectl sends it; otherwise its own credentials count.
-    pub(in crate::session) fn ask_http(&mut self, client: HttpClient, request: &HttpRequest, user: Option<String>) {
+    /// Ends the request of a kubectl that has exited, so that it is not carried out later.
+    pub(in crate::session) fn give_up_raw(&mut self, process: ProcessId) {
+        let Some(http) = self.callers.http.as_deref_mut() else { return };
+        let own = http.open.extract_if(.., |_, open| matches!(open.client, HttpClient::Kubectl(it) if it == process));
+        for id in Vec::from_iter(own.map(|(id, _)| id)) {
+            self.hang_up(id);
+        }
+    }
+
+    pub(in crate::session) fn ask_http(&mut self, sender: HttpSender, request: &HttpRequest) {
+        let client = sender.client;
+        let server = sender.server.map(|server| self.world.setup().address_of_server(server).to_string());
         let text = |name: &str| header(request, name).unwrap_or_default().to_owned();
         let asked = Asked {
             method: request.method.clone(),
             target: request.path.clone(),
             content_type: text("content-type"),
             program: text("user-agent"),
-            user: user.clone().unwrap_or_else(|| credentials(request)),
+            user: sender.user.clone().unwrap_or_else(|| credentials(request)),
             body: String::from_utf8_lossy(&request.body).into_owned(),
         };
         let heading = Heading { accept: text("accept"), if_none_match: text("if-none-match") };
@@ -127,6 +165,7 @@ impl Session {
         http.made += 1;
         let id = FIRST + http.made;
         let call = open.route(request, kinds).map_err(|response| open.reply = Some(reply(response)));
+        let call = call.map(|call| ApiCall { server: server.clone(), ..call });
         let program = open.asked.program.clone();
         http.open.insert(id, open);
         let is_sent = call.is_ok();
@@ -144,15 +183,15 @@ impl Session {
         if is_sent && http.arrived.last().is_none_or(|(last, _)| *last != id) {
             return;
         }
-        if self.world.has_answering_api_server() {
+        if sender.is_answered(&self.world) {
             // A response that is known at once is sent from the loop of events, too.
             self.timers.insert((self.world.now(), CALLERS, id));
         } else if let Some(open) = http.open.get_mut(&id) {
-            // A server that is down or hangs does not even refuse a request.
-            (open.reply, open.awaited) = (None, Awaited::Server(Box::new(request.clone()), user));
+            // A server that is down, hangs or is cut off does not even refuse a request.
+            (open.reply, open.awaited) = (None, Awaited::Server(Box::new(request.clone()), sender));
             http.arrived.retain(|(other, _)| *other != id);
             let probe = Asked { method: "GET".to_owned(), target: "/version".to_owned(), ..Asked::default() };
-            self.call(id, probe.path_call(), &program);
+            self.call(id, ApiCall { server, ..probe.path_call() }, &program);
         }
     }
 
@@ -163,7 +202,10 @@ impl Session {
             match distrust(&request).filter(|_| matches!(from, Caller::Program(..))) {
                 Some(error) => self.world.answer_request(from, Reply::Failed(error)),
                 None if request.port == kubelet::PORT => self.ask_kubelet(from, address, &request),
-                None => self.ask_http(HttpClient::Network(from, address), &request, None),
+                None => {
+                    let server = self.world.setup().server_at(address);
+                    self.ask_http(HttpSender::new(HttpClient::Network(from, address), None, server), &request);
+                }
             }
         }
         while let Some(http) = self.callers.http.as_mut().filter(|http| !http.arrived.is_empty()) {
@@ -241,8 +283,8 @@ impl Session {
     /// Ends a request with its response, or with the way in which the connection was lost.
     fn respond(&mut self, id: CallId, lost: Option<Answer>) {
         let Some(open) = self.callers.http.as_mut().and_then(|http| http.open.remove(&id)) else { return };
-        if let (Awaited::Server(request, user), None) = (&open.awaited, &lost) {
-            return self.ask_http(open.client, request, user.clone());
+        if let (Awaited::Server(request, sender), None) = (&open.awaited, &lost) {
+            return self.ask_http(HttpSender { has_heard: true, ..sender.clone() }, request);
         }
         let at = wall(&self.world, self.world.now());
         let reply = open.reply.ok_or(lost.unwrap_or(Answer::Broken { at }));

@@ -64,6 +64,7 @@ impl Hosts<'_> {
         let caller = self.station.machine.caller(request);
         let node = caller.and_then(|caller| self.node_called(caller.hostname.as_ref()?));
         self.station.node = node.unwrap_or(self.station.default_node);
+        self.station.is_on_node = node.is_some() || self.station.default_node != 0;
         self.station.command = self.station.find_command(request).unwrap_or(NO_COMMAND);
     }
 

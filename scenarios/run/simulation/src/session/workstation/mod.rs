@@ -106,6 +106,8 @@ pub(super) struct Workstation {
     facts: facts::NewFacts,
     /// The node of the program whose request is being carried out.
     node: u32,
+    /// Whether that program is in a shell of the node. The reader's machine only borrows the first node's programs.
+    is_on_node: bool,
     /// The typed command that has started this program.
     command: ProcessId,
     /// The node of programs which `ssh` has not started.
@@ -163,6 +165,7 @@ impl Workstation {
             look: None,
             facts: Default::default(),
             node: 0,
+            is_on_node: false,
             command: NO_COMMAND,
             default_node: 0,
             initialised: false,

@@ -43,8 +43,8 @@ pub(super) enum Route {
     SentToCluster,
     /// It is under way through a forwarded port.
     SentToPod,
-    /// It is for the API server, directly or through `kubectl proxy`.
-    ApiServer { http: HttpRequest, proxied: bool },
+    /// It is for the API server, directly or through `kubectl proxy`. On a node, it is for that node's server.
+    ApiServer { http: HttpRequest, proxied: bool, server: Option<u8> },
     /// It is for a kubectl that listens, and after that for [`Network::forward`].
     Listener { process: ProcessId, listener: Listener, http: HttpRequest },
 }
@@ -107,7 +107,7 @@ impl Network<'_> {
     /// Sends a request on that a listening kubectl has accepted.
     pub fn forward(&mut self, id: u64, listener: &Listener, http: HttpRequest) -> Route {
         if listener.node.is_empty() {
-            return Route::ApiServer { http, proxied: true };
+            return Route::ApiServer { http, proxied: true, server: None };
         }
         if let Some(member) = etcd_http::member_behind(self.hosts.world, listener) {
             return self.ask_etcd(id, member, listener.port, http);
@@ -173,7 +173,10 @@ impl Network<'_> {
             return Route::Listener { process, listener, http };
         }
         if self.is_api_port(http.port) {
-            return Route::ApiServer { http, proxied: false };
+            // On the reader's machine this is the address in the kubeconfig, which stands for the whole cluster.
+            let setup = self.hosts.world.setup();
+            let own = setup.server_at(setup.node_ip(self.hosts.current_node()));
+            return Route::ApiServer { http, proxied: false, server: own.filter(|_| self.hosts.station.is_on_node) };
         }
         if let Some(address) = self.published(http.port) {
             return self.send_to_cluster(id, address, Request::Http(http));

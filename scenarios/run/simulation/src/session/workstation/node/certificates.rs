@@ -93,7 +93,7 @@ pub fn issue_again(setup: &Setup, node: u32, file: &str, more_names: &[&str], at
 fn issue(setup: &Setup, node: u32, number: usize, more_names: &[&str], at: i64) -> Content {
     let Leaf { file, subject, usage, serves } = LEAVES[number];
     let name = setup.nodes.get(node as usize).map(|node| node.name.to_string()).unwrap_or_default();
-    let address = if node == 0 { setup.api_server_address().0 } else { setup.node_ip(node) };
+    let address = if node == 0 { setup.address_of_server(0) } else { setup.node_ip(node) };
 
     let mut names = match subject {
         "" => format!("DNS:localhost,DNS:{name},IP:{address},IP:127.0.0.1,IP:::1"),
@@ -103,6 +103,9 @@ fn issue(setup: &Setup, node: u32, number: usize, more_names: &[&str], at: i64) 
         ),
         _ => String::new(),
     };
+    if serves && !subject.is_empty() && setup.like.is_some() && setup.api_servers > 1 {
+        names += &format!(",IP:{}", setup.api_server_address().0);
+    }
     for more in more_names {
         names.extend([if more.parse::<IpAddr>().is_ok() { ",IP:" } else { ",DNS:" }, more]);
     }

@@ -76,7 +76,7 @@ pub(super) fn files(hosts: &Hosts<'_>, node: u32) -> BTreeMap<String, Content> {
         }
     }
     for (file, user) in users {
-        files.push((format!("/etc/kubernetes/{file}.conf"), kubeconfig::file(setup, user)));
+        files.push((format!("/etc/kubernetes/{file}.conf"), kubeconfig::file(setup, node, user)));
     }
     files.push((format!("{PKI}/ca.crt"), certificates::of_cluster()));
     for manifest in hosts.world.control_plane_manifests(node) {

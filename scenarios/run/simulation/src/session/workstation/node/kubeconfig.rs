@@ -21,8 +21,10 @@ pub(super) enum Wrong {
     Server(String),
 }
 
-pub(super) fn file(setup: &Setup, user: String) -> Content {
-    let (address, port) = setup.api_server_address();
+/// A component of a control plane node names the server on that node, and any other the cluster's address.
+pub(super) fn file(setup: &Setup, node: u32, user: String) -> Content {
+    let (of_cluster, port) = setup.api_server_address();
+    let address = if setup.server_at(setup.node_ip(node)).is_some() { setup.node_ip(node) } else { of_cluster };
     let server = format!("https://{address}:{port}");
     Content::later(move || text(&server, &user).into_bytes())
 }

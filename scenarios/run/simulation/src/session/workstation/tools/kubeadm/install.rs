@@ -21,7 +21,8 @@ impl Run<'_, '_> {
             return Err(Stop::NotSimulated("for a new cluster".to_owned()));
         }
 
-        let (address, port) = self.hosts.world.setup().api_server_address();
+        let address = self.hosts.world.setup().address_of_server(0);
+        let (_, port) = self.hosts.world.setup().api_server_address();
         if self.hosts.station.initialised {
             self.say(format!("[init] Using Kubernetes version: {VERSION}"));
             self.preflight(&[port, 10_259, 10_257, 10_250, 2_379, 2_380], &[])?;
