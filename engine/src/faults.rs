@@ -116,6 +116,13 @@ impl Fault {
     pub fn is_of_a_process(&self) -> bool {
         matches!(self, Fault::Down { .. } | Fault::NoPower(_) | Fault::ShutDown(_) | Fault::Hangs(_))
             || matches!(self, Fault::Pods(fault) if fault.effect == crate::pod_faults::PodEffect::Down)
+            || self.find_frozen_node().is_some()
+    }
+
+    /// The node whose pods hang, because its whole machine does.
+    pub fn find_frozen_node(&self) -> Option<&Name> {
+        let Fault::Pods(fault) = self else { return None };
+        if let crate::pod_faults::PodSet::OnNode(node) = &fault.pods { Some(node) } else { None }
     }
 
     /// The endpoints whose behaviour it changes.

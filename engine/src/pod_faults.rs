@@ -20,6 +20,8 @@ pub enum PodSet {
     Labelled(Name, Selector),
     /// Directly, or through a ReplicaSet or a Job.
     OwnedBy(Kind, Key),
+    /// In all namespaces.
+    OnNode(Name),
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -69,6 +71,10 @@ impl PodSet {
             PodSet::Uid(uid) => pod.uid == *uid,
             PodSet::Named(namespace, names) => pod.namespace == *namespace && names.contains(&pod.name),
             PodSet::Labelled(namespace, selector) => pod.namespace == *namespace && selector.matches(&pod.labels),
+            PodSet::OnNode(node) => {
+                let stored = store.object(Kind::Pod, &pod.key());
+                stored.is_some_and(|it| it.as_pod().is_some_and(|it| it.node.as_ref() == Some(node)))
+            }
             PodSet::OwnedBy(_, key) if pod.namespace != key.namespace => false,
             PodSet::OwnedBy(kind, key) => {
                 let is_owned =

@@ -158,7 +158,12 @@ impl World {
     /// Ends the matching parts of all faults because their effects were undone by other means. The end of a fault
     /// without remaining parts is recorded.
     pub fn mended(&mut self, which: impl Fn(&Fault) -> bool) {
-        self.release(which, &mut Vec::new());
+        let mut parts = Vec::new();
+        self.release(which, &mut parts);
+        // The packet path has a copy of the faults of pods.
+        for part in parts.iter().filter(|part| part.find_frozen_node().is_some()) {
+            self.settle(part, false);
+        }
     }
 
     /// Moves the matching parts of all faults to `parts`. Returns the names of the faults that are over, in order.

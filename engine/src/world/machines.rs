@@ -116,10 +116,14 @@ impl World {
         }
     }
 
-    /// The processes of a machine that lost power no longer hang.
+    /// The processes and pods of a machine that lost power no longer hang.
     pub(super) fn resume_hanging_on(&mut self, node: u32) {
         self.end_hanging(Process::Kubelet(node));
         self.end_hanging(Process::Proxy(node));
+        if !self.packets.path().pod_faults.active.is_empty() {
+            let name = self.setup.nodes[node as usize].name.clone();
+            self.mended(|part| part.find_frozen_node() == Some(&name));
+        }
     }
 
     fn powers_off(&mut self, node: u32) {

@@ -16,7 +16,7 @@ impl World {
     /// The stored pods of a set, in the order of their keys.
     pub fn list_pods_of(&self, pods: &PodSet) -> Vec<Arc<Object>> {
         let mut all = match pods {
-            PodSet::Uid(_) => self.objects(Kind::Pod),
+            PodSet::Uid(_) | PodSet::OnNode(_) => self.objects(Kind::Pod),
             PodSet::Named(namespace, _)
             | PodSet::Labelled(namespace, _)
             | PodSet::OwnedBy(_, Key { namespace, .. }) => self.store().objects_in(Kind::Pod, namespace),

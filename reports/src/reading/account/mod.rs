@@ -58,6 +58,9 @@ pub struct Account {
     pub traffic: Vec<Traffic>,
     pub custom_resources: Vec<CustomResource>,
     pub nodes: BTreeMap<String, Node>,
+    /// The node of each API server, if there are several on nodes. The member of etcd with that number is there too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub server_nodes: Vec<String>,
     /// The leader of `etcd`, and the holder of each Lease in `kube-system`; `None` while there is none.
     pub leaders: BTreeMap<String, Steps<Option<String>>>,
     pub faults: Vec<Fault>,

@@ -93,7 +93,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             to it get no answer.\n\n\
             If the cluster was created with `like`, a suspended control plane component fails its liveness probe, and \
             the kubelet restarts it after about two minutes. If you name [pods](#targets), they answer neither \
-            requests nor probes.",
+            requests nor probes. If you name a machine, all its processes and pods hang, and nothing restarts them.",
         example: "let fault = hang(\"kube-scheduler\");\nrun_for(\"30s\");\nfault.end();",
         receiver: Receiver::Cluster,
         arity: 1..=1,

@@ -19,6 +19,7 @@ mod hangs;
 mod key;
 mod load;
 mod machine;
+mod machine_names;
 mod measure;
 mod network;
 mod network_add_ons;

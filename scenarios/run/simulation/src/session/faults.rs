@@ -9,6 +9,8 @@ use std::collections::BTreeSet;
 use diagnostics::Diagnostic;
 use wavetank_engine::faults::{DropWhen, Fault, FaultId};
 use wavetank_engine::kernel::{Duration, Endpoint, Trouble};
+use wavetank_engine::objects::Name;
+use wavetank_engine::pod_faults::{PodEffect, PodFault, PodSet};
 use wavetank_engine::process::Process;
 use wavetank_engine::setup::NodeSpec;
 use wavetank_engine::trace::fault::{FaultKind, FaultNote, Target};
@@ -16,7 +18,7 @@ use wavetank_engine::trace::fault::{FaultKind, FaultNote, Target};
 use super::Session;
 use super::effects::{self, Request};
 use super::endings::Part;
-use super::places::{ETCD, NODE, expect_machine_or_process, expect_process};
+use super::places::{ETCD, NODE, expect_machine_or_process, find_side, find_struck_processes};
 use crate::duration::text as time;
 use crate::spec::etcd::DiskSpeed;
 
@@ -88,6 +90,7 @@ impl Session {
         self.observe();
         self.endings.started(Part::Fault(id));
         effects::note(self, Request::Fault(id));
+        effects::watch_links(self, id);
         if let Some(Some(scope)) = self.scopes.open.last_mut() {
             scope.push(id);
             self.scopes.owned.insert(id);
@@ -141,9 +144,9 @@ impl Session {
                 return Ok(proxies);
             }
         }
-        expect_process(self, name)?;
-        let clients = self.endpoints(name)?;
-        match clients.iter().any(|client| matches!(client, Endpoint::Etcd(_) | Endpoint::ApiServer(_))) {
+        let mut clients = Vec::from_iter(find_struck_processes(self, name)?.into_iter().map(Process::endpoint));
+        clients.retain(|client| !matches!(client, Endpoint::Etcd(_) | Endpoint::ApiServer(_)));
+        match clients.is_empty() {
             true => Err(Diagnostic::new(format!("`{name}` does not watch the API server"))
                 .with_plain_hint("use kube-scheduler, kube-controller-manager or kubelet/NODE")),
             false => Ok(clients),
@@ -173,32 +176,23 @@ impl Session {
         (slower, narrower)
     }
 
-    /// A whole node includes its kube-proxy, if it has one.
-    fn with_proxies(&self, name: &str, mut places: Vec<Endpoint>) -> Vec<Endpoint> {
-        if !name.starts_with("kubelet/") {
-            let nodes: Vec<u32> = places.iter().copied().filter_map(node).collect();
-            places.extend(self.world().proxies().filter(|proxy| nodes.contains(proxy)).map(Endpoint::Proxy));
-        }
-        places
-    }
-
-    /// All pairs of one of `from` and one of `to`, without pairs of a process with itself.
+    /// All pairs of one of `from` and one of `to`. A machine's links within itself stay whole.
     fn pairs(&self, from: &[&str], to: &[&str]) -> Result<Vec<(Endpoint, Endpoint)>, Diagnostic> {
+        let setup = self.world().setup();
+        let machine = |end: Endpoint| setup.machine_of(Process::at(end)?);
+        let is_local = |a: Endpoint, b: Endpoint| machine(a).is_some() && machine(a) == machine(b);
+
         let mut pairs = Vec::new();
         for a in from {
-            let these = self.with_proxies(a, self.endpoints(a)?);
+            let these = find_side(self, a)?;
             for b in to {
-                let those = self.with_proxies(b, self.endpoints(b)?);
-                let all = these.iter().flat_map(|a| those.iter().map(|b| (*a, *b)));
+                let those = find_side(self, b)?;
+                let is_of_machines = these.is_of_machines || those.is_of_machines;
+                let all = these.ends.iter().flat_map(|a| those.ends.iter().map(|b| (*a, *b)));
                 let before = pairs.len();
-                pairs.extend(all.filter(|(a, b)| a != b));
+                pairs.extend(all.filter(|(a, b)| a != b && !(is_of_machines && is_local(*a, *b))));
                 if pairs.len() == before {
-                    return Err(match a == b {
-                        true => Diagnostic::new(format!("`{a}` has no link to itself")),
-                        false => {
-                            Diagnostic::new(format!("`{a}` and `{b}` are the same: there is no link between them"))
-                        }
-                    });
+                    return Err(explain_missing_link(a, b, is_of_machines && these.ends != those.ends));
                 }
             }
         }
@@ -289,12 +283,13 @@ impl Session {
         })
     }
 
-    /// Hangs a process, or each of a group: it handles no events until [`Session::resume`].
+    /// Hangs a process, or each of a group: it handles no events until [`Session::resume`]. The pods of a whole machine
+    /// hang with its processes.
     pub fn hang(&mut self, name: &str) -> Result<String, Diagnostic> {
         if self.names_pods(name) {
             return self.hang_pods(name).map_err(|error| error.diagnostic());
         }
-        let processes = self.processes_of(name)?;
+        let processes = find_struck_processes(self, name)?;
         let can = |process: &Process| self.world.is_running(*process) && !self.world.is_hanging(*process);
         if !self.scoped() && !processes.iter().any(can) {
             return Err(match processes.iter().any(|process| self.world.is_running(*process)) {
@@ -304,10 +299,13 @@ impl Session {
                     .with_plain_hint(format!("start it with restart(\"{name}\")")),
             });
         }
-        let target = kubelets(name);
-        let subject = if name.starts_with(NODE) { &target } else { name };
-        self.begin_fault_of(&[subject], &format!("{target}{HANGS}"), processes.into_iter().map(Fault::Hangs).collect());
-        Ok(format!("{target} hangs (SIGSTOP)"))
+        let mut parts = Vec::from_iter(processes.into_iter().map(Fault::Hangs));
+        for node in name_machines(self, name) {
+            let machine = format!("{NODE}{node}");
+            parts.push(Fault::Pods(PodFault::new(PodSet::OnNode(node), &machine, PodEffect::Hang).into()));
+        }
+        self.begin_fault_of(&[name], &format!("{name}{HANGS}"), parts);
+        Ok(format!("{name} hangs (SIGSTOP)"))
     }
 
     /// Ends the hang of a process, or of each of a group.
@@ -315,15 +313,18 @@ impl Session {
         if self.names_pods(name) {
             return self.revive_pods(name, false).map_err(|error| error.diagnostic());
         }
-        let processes = self.processes_of(name)?;
-        if !processes.iter().any(|process| self.world.is_hanging(*process)) {
+        let processes = find_struck_processes(self, name)?;
+        let machines = name_machines(self, name);
+        let freezes = |part: &Fault| part.find_frozen_node().is_some_and(|node| machines.contains(node));
+        let has_frozen_pods = self.world.faults_in_force().any(|(.., parts)| parts.iter().any(freezes));
+        if !has_frozen_pods && !processes.iter().any(|process| self.world.is_hanging(*process)) {
             return Err(format!("`{name}` does not hang").into());
         }
-        self.world.mended(|part| matches!(part, Fault::Hangs(process) if processes.contains(process)));
+        self.world.mended(|part| freezes(part) || matches!(part, Fault::Hangs(process) if processes.contains(process)));
         for process in &processes {
             self.world.resume(*process);
         }
-        Ok(format!("{} continues (SIGCONT)", kubelets(name)))
+        Ok(format!("{name} continues (SIGCONT)"))
     }
 
     /// Cuts every link from one of `from` to one of `to`; with `both`, the opposite direction as well.
@@ -407,7 +408,7 @@ impl Session {
 
     /// Makes all work of a process, or of each of a group, take `factor` times as long; 1 restores the profile.
     pub fn slow_cpu(&mut self, name: &str, factor: f64) -> Result<String, Diagnostic> {
-        let processes = self.processes_of(name)?;
+        let processes = find_struck_processes(self, name)?;
         self.replace(|part| matches!(part, Fault::Cpu { process, .. } if processes.contains(process)));
         let hundredths = (factor * 100.0).round() as u64;
         let parts = processes.iter().map(|process| Fault::Cpu { process: *process, hundredths }).collect();
@@ -422,8 +423,9 @@ impl Session {
 
     /// Offsets the clock of a process, or of each of a group; 0 corrects it. [ns]
     pub fn clock_skew(&mut self, name: &str, by: i64) -> Result<String, Diagnostic> {
-        let processes = self.processes_of(name)?;
-        if processes.iter().any(|process| matches!(process, Process::Etcd(_))) {
+        let mut processes = find_struck_processes(self, name)?;
+        processes.retain(|process| !matches!(process, Process::Etcd(_)));
+        if processes.is_empty() {
             return Err(Diagnostic::new(
                 "etcd does not use the wall clock: its leases and elections measure elapsed time",
             )
@@ -475,8 +477,21 @@ impl Session {
     }
 }
 
-fn node(endpoint: Endpoint) -> Option<u32> {
-    if let Endpoint::Kubelet(node) = endpoint { Some(node) } else { None }
+fn explain_missing_link(a: &str, b: &str, is_within_machine: bool) -> Diagnostic {
+    if a == b {
+        Diagnostic::new(format!("`{a}` has no link to itself"))
+    } else if is_within_machine {
+        Diagnostic::new(format!("`{a}` and `{b}` are on one machine, whose own links stay whole"))
+            .with_plain_hint("name two processes, such as \"kubelet/NODE\" and \"kube-apiserver\"")
+    } else {
+        Diagnostic::new(format!("`{a}` and `{b}` are the same: there is no link between them"))
+    }
+}
+
+/// The nodes of a name that means whole machines; none for other names.
+fn name_machines(session: &Session, name: &str) -> Vec<Name> {
+    let nodes = session.machines(name).and_then(Result::ok).unwrap_or_default();
+    nodes.into_iter().map(|node| session.world().setup().nodes[node as usize].name.clone()).collect()
 }
 
 fn etcd_member(endpoint: Endpoint) -> Option<u8> {
@@ -495,15 +510,6 @@ fn listed(names: &[&str]) -> String {
 pub(super) const DOWN: &str = " down";
 /// Suffix of the name of a fault that ends with `resume`.
 const HANGS: &str = " hangs";
-
-/// `hang("node/x")` hangs the kubelet of that node, not its containers.
-fn kubelets(name: &str) -> String {
-    match name.split_once('/') {
-        Some(("node", node)) => format!("kubelet/{node}"),
-        Some(("zone", zone)) => format!("each kubelet of zone/{zone}"),
-        _ => name.to_owned(),
-    }
-}
 
 #[cfg(test)]
 mod tests {
@@ -568,14 +574,6 @@ mod tests {
         assert!(session.hang("kubelet/worker-1").is_err_and(|text| text.to_string().contains("is not running")));
         assert_eq!(session.slow_cpu("kube-apiserver", 2.5), Ok("slow CPU of kube-apiserver (×2.5)".to_owned()));
         assert_eq!(session.heal(), "healed: slow CPU of kube-apiserver (×2.5)");
-    }
-
-    #[test]
-    fn of_a_machine_only_the_kubelet_hangs() {
-        let mut session = session();
-        assert_eq!(session.hang("node/worker-1"), Ok("kubelet/worker-1 hangs (SIGSTOP)".to_owned()));
-        assert_eq!(session.resume("node/worker-1"), Ok("kubelet/worker-1 continues (SIGCONT)".to_owned()));
-        assert_eq!(session.world().faults().count(), 0);
     }
 
     #[test]

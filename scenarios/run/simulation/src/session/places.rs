@@ -1,5 +1,7 @@
 //! Resolves the names that scripts use for processes and nodes: `etcd-0`, `kube-apiserver`, `kubelet/worker-2`,
-//! `node/worker-2`, and groups of them: `etcd`, `zone/a`, `all nodes`.
+//! `node/worker-2`, `outside`, and groups of them: `etcd`, `zone/a`, `all nodes`.
+
+use std::collections::BTreeSet;
 
 use diagnostics::Diagnostic;
 use wavetank_engine::kernel::Endpoint;
@@ -20,9 +22,11 @@ pub(super) const NODE: &str = "node/";
 pub(super) const ZONE: &str = "zone/";
 const ALL_NODES: &str = "all nodes";
 pub(super) const ETCD: &str = "etcd";
+/// The clients outside the cluster, with the balancer in front of the API servers.
+const OUTSIDE: &str = "outside";
 
 impl Session {
-    /// The network endpoint of a name: an etcd member, a process of the control plane, or a node.
+    /// The network endpoint of a name: an etcd member, a process of the control plane, a node, or `outside`.
     pub fn endpoint(&self, name: &str) -> Result<Endpoint, Diagnostic> {
         self.one(name).ok_or_else(|| self.unknown(name))
     }
@@ -138,8 +142,10 @@ impl Session {
             let place = setup.nodes.iter().position(|spec| &*spec.name == node)? as u32;
             return self.world().proxies().any(|node| node == place).then_some(Endpoint::Proxy(place));
         }
-        let name = name.strip_prefix(KUBELET).or_else(|| name.strip_prefix(NODE)).unwrap_or(name);
-        setup.nodes.iter().position(|node| &*node.name == name).map(|node| Endpoint::Kubelet(node as u32))
+        let bare = name.strip_prefix(KUBELET).or_else(|| name.strip_prefix(NODE)).unwrap_or(name);
+        let node = setup.nodes.iter().position(|node| &*node.name == bare).map(|node| Endpoint::Kubelet(node as u32));
+        // A node or a pod of that name goes first.
+        node.or_else(|| (name == OUTSIDE && !self.looks_like_pods(name)).then_some(Endpoint::Outside))
     }
 
     fn unknown(&self, name: &str) -> Diagnostic {
@@ -148,11 +154,12 @@ impl Session {
         let mut known: Vec<String> =
             members.chain(Process::control_plane(setup).map(|process| process.name(setup))).collect();
         let zones: Vec<String> = self.zones().iter().map(|zone| format!("{ZONE}{zone}")).collect();
-        let groups = zones.iter().map(String::as_str).chain([ALL_NODES]);
+        let groups = zones.iter().map(String::as_str).chain([ALL_NODES, OUTSIDE]);
         let single = known.iter().map(String::as_str).chain(setup.nodes.iter().map(|node| &*node.name));
         let bare = name.strip_prefix(NODE).or_else(|| name.strip_prefix(KUBELET)).unwrap_or(name);
         let hint = hints::did_you_mean(bare, single.chain(groups));
         known.extend([format!("{KUBELET}NODE"), format!("{NODE}NODE"), format!("`{ETCD}`"), format!("`{ALL_NODES}`")]);
+        known.push(format!("`{OUTSIDE}`"));
         known.extend(zones.iter().map(|zone| format!("`{zone}`")));
         if self.looks_like_pods(name) {
             let functions = "the functions that take pods are crash, terminate, hang, partition, slow_link, \
@@ -179,6 +186,45 @@ impl Session {
     }
 }
 
+/// One end of a network fault.
+pub(super) struct Side {
+    pub ends: Vec<Endpoint>,
+    /// Whether its name means whole machines.
+    pub is_of_machines: bool,
+}
+
+/// What a name means in a network fault. There, a plain node name and `all nodes` are whole machines too.
+pub(super) fn find_side(session: &Session, name: &str) -> Result<Side, Diagnostic> {
+    let ends = session.endpoints(name)?;
+    let node = |end: &Endpoint| if let Endpoint::Kubelet(node) = end { Some(*node) } else { None };
+    let nodes = Vec::from_iter(ends.iter().filter_map(node));
+    if nodes.is_empty() || name.starts_with(KUBELET) {
+        return Ok(Side { ends, is_of_machines: false });
+    }
+    let ends = list_processes_on(session, &nodes).into_iter().map(Process::endpoint).collect();
+    Ok(Side { ends, is_of_machines: true })
+}
+
+/// The processes that a fault of a name strikes. Those of a machine or a zone are all that run there.
+pub(super) fn find_struck_processes(session: &Session, name: &str) -> Result<Vec<Process>, Diagnostic> {
+    match session.machines(name) {
+        Some(nodes) => Ok(list_processes_on(session, &nodes?)),
+        None => session.processes_of(name),
+    }
+}
+
+/// The kubelets of some machines, then their kube-proxies, then their control plane.
+fn list_processes_on(session: &Session, nodes: &[u32]) -> Vec<Process> {
+    let world = session.world();
+    let nodes = BTreeSet::from_iter(nodes.iter().copied());
+    let is_there = |process: &Process| world.setup().machine_of(*process).is_some_and(|node| nodes.contains(&node));
+    let is_agent = |process: &Process| matches!(process, Process::Kubelet(_) | Process::Proxy(_));
+    let (mut all, control_plane): (Vec<Process>, Vec<Process>) =
+        world.process_list().filter(is_there).partition(is_agent);
+    all.extend(control_plane);
+    all
+}
+
 /// Refuses a plain node name where both the machine and its kubelet could be meant.
 pub(super) fn expect_machine_or_process(session: &Session, name: &str) -> Result<(), Diagnostic> {
     if !is_plain_node(session, name) {
@@ -189,7 +235,7 @@ pub(super) fn expect_machine_or_process(session: &Session, name: &str) -> Result
 }
 
 /// Refuses a plain node name where only its kubelet would be affected, because it reads like the whole machine.
-pub(super) fn expect_process(session: &Session, name: &str) -> Result<(), Diagnostic> {
+fn expect_process(session: &Session, name: &str) -> Result<(), Diagnostic> {
     if !is_plain_node(session, name) {
         return Ok(());
     }

@@ -233,6 +233,7 @@ impl Session {
 
     /// Takes back what has lasted as long as the faults that are over now.
     pub(super) fn undo_ended_faults(&mut self) {
+        effects::note_mended_links(self);
         let ended = self.endings.undo.extract_if(.., |(fault, _)| self.world.fault_name(*fault).is_none());
         for (_, undo) in ended.collect::<Vec<_>>() {
             match undo {

@@ -13,6 +13,8 @@ use simulation::session::follower::{About, Followed, Follower, Signal};
 use simulation::session::{Nanos, Session};
 use wavetank_engine::kernel::sort::SharedSort;
 use wavetank_engine::objects::{Key, Kind};
+use wavetank_engine::process::Process;
+use wavetank_engine::setup::Setup;
 use wavetank_reports::account::{Account, Fault, FaultKind, Subject, Target, Workload};
 
 pub(crate) use self::chart::line;
@@ -94,14 +96,15 @@ pub fn report(session: &Session) -> Option<Resilience> {
         .shared_sort_by(|a, b| b.below_desired.total_cmp(&a.below_desired).then_with(|| a.workload.cmp(&b.workload)));
 
     let first = session.world().fault_log().first()?.began.since(session.zero()).as_nanos();
-    let faults =
-        account.faults.iter().filter(|one| one.began >= first).map(|one| fault(one, &account, follower)).collect();
+    let later = account.faults.iter().filter(|one| one.began >= first);
+    let faults = later.map(|one| fault(one, &account, follower, session.world().setup())).collect();
     Some(Resilience { since: seconds(since), until: seconds(account.end), faults, workloads })
 }
 
-fn fault(fault: &Fault, account: &Account, follower: &Follower) -> FaultReport {
+fn fault(fault: &Fault, account: &Account, follower: &Follower, setup: &Setup) -> FaultReport {
     let until = fault.ended.unwrap_or(account.end);
-    let detected = detection(fault, account, &follower.signals).filter(|(at, _)| *at <= until.saturating_add(LATE));
+    let detected =
+        detection(fault, account, &follower.signals, setup).filter(|(at, _)| *at <= until.saturating_add(LATE));
     let (degraded, recovered) = recovery(follower.workloads.values(), fault.began, until, account.end);
     FaultReport {
         fault: fault.label.clone(),
@@ -202,14 +205,16 @@ fn recovery<'a>(
 }
 
 /// The first sign of a fault: its time and description.
-fn detection(fault: &Fault, account: &Account, signals: &[Signal]) -> Option<(Nanos, String)> {
+fn detection(fault: &Fault, account: &Account, signals: &[Signal], setup: &Setup) -> Option<(Nanos, String)> {
     // The control plane does not see the network of the pods.
     let visible = fault.targets.iter().filter(|(kind, _)| **kind != FaultKind::PodNetwork);
+    let dependents = list_dependents(fault, setup);
     let mut struck: Vec<&Target> = visible.flat_map(|(_, targets)| targets).collect();
     // Most links have the API server at one end, so the other end is the affected one.
     if struck.iter().any(|target| !matches!(target, Target::ApiServer(_))) {
         struck.retain(|target| !matches!(target, Target::ApiServer(_)));
     }
+    struck.extend(&dependents);
 
     let concerns = |signal: &&Signal| {
         struck.iter().any(|target| match (target, &signal.about) {
@@ -227,6 +232,27 @@ fn detection(fault: &Fault, account: &Account, signals: &[Signal]) -> Option<(Na
     let mut elections = account.leaders[Account::ETCD].changes().iter().skip(1);
     let elected = elections.find(|(at, leader)| is_of_etcd && leader.is_some() && *at >= fault.began);
     seen.into_iter().chain(elected.map(|(at, _)| (*at, "new leader of etcd".to_owned()))).min()
+}
+
+/// The processes of the control plane that fail with a machine, or with the member of etcd on it. API servers are left
+/// out, since they have no sign of their own.
+fn list_dependents(fault: &Fault, setup: &Setup) -> Vec<Target> {
+    use FaultKind::{Down, FullDisk, Hang, NoPower, Partition, ShutDown};
+
+    let has = |kinds: &[FaultKind], target: Target| {
+        kinds.iter().filter_map(|kind| fault.targets.get(kind)).any(|targets| targets.contains(&target))
+    };
+    let mut processes = Vec::new();
+    for (number, node) in (0_u8..).zip(setup.nodes.iter().take(setup.control_planes() as usize)) {
+        if has(&[NoPower, ShutDown], Target::Node(node.name.to_string()))
+            || has(&[Down, Hang, FullDisk, Partition], Target::Etcd(number))
+        {
+            let all = Process::control_plane(setup).chain([Process::Etcd(number), Process::Kubelet(number.into())]);
+            processes.extend(all.filter(|process| setup.machine_of(*process) == Some(number.into())));
+        }
+    }
+    processes.retain(|process| !matches!(process, Process::ApiServer(_)));
+    processes.into_iter().filter_map(|process| Target::of(process, setup)).collect()
 }
 
 /// [s], rounded to milliseconds.

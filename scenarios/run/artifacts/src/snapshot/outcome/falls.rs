@@ -84,15 +84,43 @@ pub(super) fn count_falls(workload: &Workload) -> BTreeMap<Nanos, i64> {
 
 /// The start of the fault because of which a node is not ready at an instant.
 pub(super) fn find_silencing(account: &Account, node: &str, at: Nanos) -> Option<Nanos> {
-    use FaultKind::{BadLink, Down, Hang, NoPower, Partition, ShutDown};
+    use FaultKind::{Down, Hang, NoPower, ShutDown};
 
     let (since, state) = account.nodes.get(node)?.state.changes_in(0..at + 1).last()?;
+    if *state != NodeState::NotReady {
+        return None;
+    }
     let silences = |fault: &Fault| {
-        let has_server = |kind| list_targets(fault, kind).iter().any(|it| matches!(it, Target::ApiServer(_)));
-        let cuts_off = [Partition, BadLink].into_iter().any(|kind| strikes_node(fault, kind, node) && has_server(kind));
-        cuts_off || [NoPower, ShutDown, Down, Hang].into_iter().any(|kind| strikes_node(fault, kind, node))
+        cuts_from_server(fault, &Target::Kubelet(node.to_owned()))
+            || [NoPower, ShutDown, Down, Hang].into_iter().any(|kind| strikes_node(fault, kind, node))
     };
-    find_fault(account, *since, *since, silences).filter(|_| *state == NodeState::NotReady)
+    // The kubelet of a control plane node uses its own server, and any other needs the balancer to reconnect.
+    let own = (0..).zip(&account.server_nodes).find(|(_, name)| *name == node).map(|(number, _)| number);
+    let takes_server = |fault: &Fault| match own {
+        Some(number) => stops_server(fault, number),
+        None => cuts_from_server(fault, &Target::Outside),
+    };
+    find_fault(account, *since, *since, silences).or_else(|| find_fault(account, *since, *since, takes_server))
+}
+
+/// Whether a fault of links has a client at one end, and an API server at the other.
+fn cuts_from_server(fault: &Fault, client: &Target) -> bool {
+    // Only a partition knows its sides.
+    let is_opposite =
+        |it: &Target| fault.cut_off.is_empty() || fault.cut_off.contains(it) != fault.cut_off.contains(client);
+    [FaultKind::Partition, FaultKind::BadLink].into_iter().any(|kind| {
+        let ends = list_targets(fault, kind);
+        ends.contains(client) && ends.iter().any(|it| matches!(it, Target::ApiServer(_)) && is_opposite(it))
+    })
+}
+
+/// Whether a fault keeps an API server from serving, or the member of etcd on its machine.
+fn stops_server(fault: &Fault, number: u8) -> bool {
+    use FaultKind::{BadLink, Down, FullDisk, Hang, Partition};
+
+    let has = |kind, target: Target| list_targets(fault, kind).contains(&target);
+    [Down, Hang].into_iter().any(|kind| has(kind, Target::ApiServer(number)))
+        || [Down, Hang, FullDisk, Partition, BadLink].into_iter().any(|kind| has(kind, Target::Etcd(number)))
 }
 
 /// The start of the latest such fault that has begun by one instant, and has not ended before another.

@@ -8,7 +8,7 @@ use wavetank_engine::volume_faults::VolumeEffect;
 use wavetank_engine::world::faults::Struck;
 
 use super::evidence::Evidence;
-use super::{coverage, describe_early_end, machines};
+use super::{coverage, describe_early_end, links, machines};
 use crate::session::{Nanos, Session};
 
 /// Whether anything is broken on purpose now.
@@ -57,6 +57,7 @@ pub(super) fn judge_fault(evidence: &Evidence<'_>, id: FaultId, began: Nanos) ->
         [Fault::Webhook { name, .. }] if evidence.lacks_call(name, struck.began, ended) => {
             ("call", "while it lasts, send a request that matches the webhook's `rules`")
         }
+        [Fault::Cut { .. } | Fault::Link { .. }, ..] => links::name_missed(evidence.session, struck)?,
         _ => return machines::judge(evidence, struck, began),
     };
     Some(Diagnostic::new(format!("{what} met no {missed}")).with_hint(hint))

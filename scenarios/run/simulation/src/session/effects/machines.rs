@@ -67,7 +67,10 @@ fn find_unnoticed(session: &Session, struck: &Struck, began: Nanos) -> Option<Di
     if struck.ended.is_some() || !is_checked || !is_only_fault || has_running_traffic(session) {
         return None;
     }
-    for part in &struck.parts {
+    // What hangs with a whole machine shows no sooner than its kubelet.
+    let is_machine = struck.parts.iter().any(|part| part.find_frozen_node().is_some());
+    let counts = |part: &&Fault| !is_machine || matches!(part, Fault::Hangs(Process::Kubelet(_)));
+    for part in struck.parts.iter().filter(counts) {
         let node = find_silenced_node(part)?;
         let key = Key::new("", &session.world.setup().nodes[node as usize].name);
         if is_control_plane(session, node) || !session.world.object(Kind::Node, &key)?.as_node()?.ready() {

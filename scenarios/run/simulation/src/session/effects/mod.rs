@@ -3,12 +3,14 @@
 //! A copy of the cluster has a copy of the record. Where a run has no evidence, as without a trace, nothing is
 //! reported.
 //!
-//! * `faults`, `machines` – faults and requests of users; `selections` – targets that have selected nothing.
+//! * `faults`, `links`, `machines` – faults and requests of users.
+//! * `selections` – targets that have selected nothing.
 //! * `coverage` – checks that come too early or too late; `evidence` – what the trace and the account tell.
 
 mod coverage;
 mod evidence;
 mod faults;
+mod links;
 mod machines;
 mod selections;
 
@@ -26,6 +28,7 @@ use self::coverage::Coverage;
 pub use self::coverage::{has_just_begun, note_check, note_state_read, note_waited};
 use self::evidence::Evidence;
 pub use self::faults::{has_active_fault, may_have_broken_control_plane};
+pub(super) use self::links::{note_mended_links, watch_links};
 pub use self::selections::suggest_target;
 use super::{Nanos, Session, custom_metrics};
 use crate::target::Selection;
@@ -93,6 +96,7 @@ pub struct Record {
     /// Sentences about refused deletions that the transcript does not have yet.
     pub refusals: Vec<String>,
     coverage: Coverage,
+    watched_links: links::Watched,
 }
 
 /// The result of an entry.
@@ -117,6 +121,7 @@ impl Record {
     /// The entries name the faults and flows of one cluster, and mean nothing in the next.
     pub(super) fn forget_entries(&mut self) {
         self.entries.clear();
+        self.watched_links.clear();
         self.coverage = Coverage::default();
     }
 

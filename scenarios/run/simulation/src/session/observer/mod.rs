@@ -107,6 +107,10 @@ impl Session {
         let mut account = self.observer.account.clone();
         account.end = self.now();
         account.faults = self.faults();
+        let setup = self.world.setup();
+        if setup.like.is_some() && setup.api_servers > 1 {
+            account.server_nodes = (0..setup.api_servers).map(|n| setup.control_plane_host(n).to_string()).collect();
+        }
         let prices = &self.world.setup().prices;
         account.allocation = self.observer.meter.summarize(account.end, prices, self.batch.count_jobs_to_arrive());
 

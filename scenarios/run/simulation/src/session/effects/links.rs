@@ -1,0 +1,87 @@
+//! Whether a fault of links has met a connection or a request.
+
+use std::collections::BTreeMap;
+
+use wavetank_engine::faults::{Fault, FaultId};
+use wavetank_engine::kernel::Endpoint;
+use wavetank_engine::setup::Setup;
+use wavetank_engine::world::faults::Struck;
+
+use crate::session::Session;
+
+/// The faults that only a later request from outside can meet.
+pub(super) type Watched = BTreeMap<FaultId, RequestNumbers>;
+
+/// The number of the session's next request, at the start of a fault and at its end.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RequestNumbers {
+    first: u64,
+    after: Option<u64>,
+}
+
+/// A fault has begun.
+pub(in crate::session) fn watch_links(session: &mut Session, id: FaultId) {
+    let is_of_outside = |part: &Fault| list_ends(part).is_some_and(|ends| ends.contains(&Endpoint::Outside));
+    // With several servers, the balancer and the new connections of kubelets take these links too.
+    let needs_request = session.world.setup().api_servers == 1
+        && session
+            .world
+            .fault_log()
+            .last()
+            .is_some_and(|struck| struck.id == id && struck.parts.iter().all(is_of_outside));
+    if needs_request && session.callers.is_unused() && session.processes.values().all(|it| it.exit.is_some()) {
+        session.effects.watched_links.insert(id, RequestNumbers { first: session.next_request, after: None });
+    }
+}
+
+/// Faults may have ended.
+pub(in crate::session) fn note_mended_links(session: &mut Session) {
+    for (id, numbers) in &mut session.effects.watched_links {
+        if session.world.fault_name(*id).is_none() {
+            numbers.after.get_or_insert(session.next_request);
+        }
+    }
+}
+
+/// What a fault of links has not met, and a hint.
+pub(super) fn name_missed(session: &Session, struck: &Struck) -> Option<(&'static str, &'static str)> {
+    let setup = session.world.setup();
+    let explain = |part: &Fault| {
+        let [a, b] = list_ends(part)?;
+        explain_unused(setup, a, b).or_else(|| explain_unused(setup, b, a))
+    };
+    if struck.parts.iter().all(|part| explain(part).is_some()) {
+        return Some(("connection", explain(struck.parts.first()?)?));
+    }
+
+    let numbers = session.effects.watched_links.get(&struck.id)?;
+    let is_idle = numbers.after.unwrap_or(session.next_request) == numbers.first;
+    let hint = "run kubectl while it lasts; functions such as `get` and `pods` send no request";
+    (is_idle && session.world.api_clients(0).is_none()).then_some(("request", hint))
+}
+
+fn list_ends(part: &Fault) -> Option<[Endpoint; 2]> {
+    match part {
+        Fault::Cut { from, to } | Fault::Link { from, to, .. } => Some([*from, *to]),
+        _ => None,
+    }
+}
+
+/// Why a client never connects to a server, if that is so.
+fn explain_unused(setup: &Setup, client: Endpoint, server: Endpoint) -> Option<&'static str> {
+    match (client, server) {
+        (Endpoint::Outside, Endpoint::ApiServer(_) | Endpoint::Etcd(_)) => None,
+        (Endpoint::Outside, _) => {
+            Some("`outside` is the clients of the API servers and of etcd, and sends no `traffic`")
+        }
+        (Endpoint::ApiServer(number), Endpoint::Etcd(member)) => {
+            let is_other = setup.local_member(number).is_some_and(|own| own != member);
+            is_other.then_some("with `like`, an API server uses only the member of etcd on its own machine")
+        }
+        (Endpoint::ControllerManager(_) | Endpoint::Scheduler(_), Endpoint::ApiServer(number)) => {
+            let is_other = setup.local_server(client).is_some_and(|own| own != number);
+            is_other.then_some("with `like`, the control plane uses only the API server on its own machine")
+        }
+        _ => None,
+    }
+}
