@@ -6,6 +6,7 @@ use diagnostics::Diagnostic;
 use inputs::files::Folder;
 use serde_json::{Map, Value};
 use wavetank_engine::apiserver::validation::names;
+use wavetank_engine::distribution::Distribution;
 use wavetank_engine::objects::Name;
 use wavetank_engine::process::Process;
 use wavetank_engine::protocol::scheduler::config::SchedulerConfiguration;
@@ -162,14 +163,29 @@ pub(super) fn first_node(value: Option<&Value>, setup: &mut Setup) -> Result<(),
         )
     })?;
     let name = super::read_node(first.clone(), &Value::Object(map))?.name;
-    if setup.nodes[1..].iter().any(|node| node.name == name) {
-        return Err(format!("two nodes have the name \"{name}\"").into());
+    for number in 1..setup.control_planes() as usize {
+        if let Some(next) = name_further_node(&name, number).filter(|_| setup.like == Some(Distribution::Kind)) {
+            setup.nodes[number].name = next.into();
+        }
     }
     wavetank_engine::bootstrap::name_control_plane(setup, &name);
+    for (place, own) in setup.nodes.iter().enumerate().take(setup.control_planes() as usize) {
+        if setup.nodes[place + 1..].iter().any(|node| node.name == own.name) {
+            return Err(format!("two nodes have the name \"{}\"", own.name).into());
+        }
+    }
     if tainted == Some(Value::Bool(false)) {
         setup.nodes[0].taints.clear();
     }
     Ok(())
+}
+
+/// The name of a further control plane node, if the first has one as kind or k3d give it. `number` counts from 0.
+fn name_further_node(first: &str, number: usize) -> Option<String> {
+    if first.ends_with("-control-plane") {
+        return Some(format!("{first}{}", number + 1));
+    }
+    first.strip_suffix("-server-0").map(|cluster| format!("{cluster}-server-{number}"))
 }
 
 #[cfg(test)]

@@ -48,7 +48,9 @@ pub const CLUSTER: &[Key] = &[
         "control_plane",
         "#{ name: \"controlplane\" }",
         "options for the control plane of a cluster with `like`. `name` is the name of the first control plane node \
-         (default: the name that the installer gives it). `#{ tainted: false }` lets any pod run on that node",
+         (default: the name that the installer gives it). In a cluster like kind, `demo-control-plane` is followed by \
+         `demo-control-plane2`, and `demo-server-0` by `demo-server-1`. `#{ tainted: false }` lets any pod run on the \
+         first node",
     ),
     key(
         "nodes",

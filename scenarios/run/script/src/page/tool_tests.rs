@@ -185,3 +185,30 @@ fn commands_in_an_attached_shell_keep_their_outputs() {
     let has = |at: usize, text: &str| out.get(at).is_some_and(|out| out.contains(text));
     assert!(has(0, "one") && has(2, "four"), "{out:?}\n{}", run.transcript.text());
 }
+
+#[test]
+fn docker_stops_and_pauses_the_nodes_of_kind_by_their_names() {
+    let out = printed(
+        "echo '{nodes: [{role: control-plane}, {role: control-plane}, {role: control-plane}]}' > kind.yaml\n\
+         kind create cluster --name demo --config kind.yaml\nkind get nodes --name demo\n\
+         docker pause demo-control-plane2\ndocker start demo-control-plane2 nothing 2>&1 || echo failed\n\
+         docker unpause demo-control-plane2\ndocker stop -t 0 demo-control-plane3\n\
+         docker exec demo-control-plane3 true 2>&1 || echo failed\ndocker container start demo-control-plane3",
+    );
+    let expected = [
+        "demo-control-plane",
+        "demo-control-plane2",
+        "demo-control-plane3",
+        "demo-control-plane2",
+        "Error response from daemon: cannot start a paused container, try unpause instead",
+        "Error response from daemon: No such container: nothing",
+        "failed to start containers: demo-control-plane2, nothing",
+        "failed",
+        "demo-control-plane2",
+        "demo-control-plane3",
+        "Error response from daemon: container demo-control-plane3 is not running",
+        "failed",
+        "demo-control-plane3",
+    ];
+    assert_eq!(Vec::from_iter(out[2..].concat().lines()), expected);
+}

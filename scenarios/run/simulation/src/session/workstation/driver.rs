@@ -1,6 +1,6 @@
 //! The session's side of the reader's machine: it lends its fields to the machine's parts, and does what needs the
 //! whole session. That is to start, wake and stop clients, to send requests to the API server, and to begin the faults
-//! of nodes without power.
+//! of nodes that are stopped or paused.
 
 use std::sync::Arc;
 
@@ -16,10 +16,10 @@ use super::hosts::Hosts;
 use super::load::{self, Sender};
 use super::network::{Network, Route};
 use super::terminal::TerminalView;
-use super::tools::{self, ContextChange, Done, Next, Rest};
+use super::tools::{self, ContextChange, Done, Next, Rest, Switch};
 use super::typed::{Transcript, TypedCommands, terminal_of};
 use super::{ClusterChange, TerminalId, plugins};
-use crate::session::callers::HttpClient;
+use crate::session::callers::{HttpClient, HttpSender};
 use crate::session::local::listener_at;
 use crate::session::process::{Pending, Wake};
 use crate::session::saved::SavedFiles;
@@ -363,7 +363,12 @@ impl Session {
             Next::Switch(power, then) => {
                 for node in &power.nodes {
                     // As with docker, it is no error if the node is in that state already.
-                    drop(if power.on { self.restart(node) } else { self.crash(node, false) });
+                    drop(match power.switch {
+                        Switch::On => self.restart(node),
+                        Switch::Off => self.crash(node, false),
+                        Switch::Pause => self.hang(node),
+                        Switch::Unpause => self.resume(node),
+                    });
                 }
                 let done = then(&self.expect_hosts());
                 self.finish_tool(request, done, invocation);
@@ -397,9 +402,10 @@ impl Session {
                 self.take_network_replies();
             }
             Route::SentToPod => self.take_network_replies(),
-            Route::ApiServer { http, proxied } => {
+            Route::ApiServer { http, proxied, server } => {
                 // `kubectl proxy` adds the credentials of the administrator.
-                self.ask_http(HttpClient::Machine { id, proxied }, &http, proxied.then(String::new));
+                let user = proxied.then(String::new);
+                self.ask_http(HttpSender::new(HttpClient::Machine { id, proxied }, user, server), &http);
             }
             Route::Listener { process, listener, http } => {
                 if !self.connect_locally(process, &listener) {

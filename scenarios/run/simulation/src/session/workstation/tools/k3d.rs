@@ -32,7 +32,7 @@ pub(super) fn run(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
             Done::failed(format!("FATA[0000] failed to get container for node '{name}': {cause}\n"), 1)
         }
         ("node", verb @ ("start" | "stop")) if hosts.node_called(name).is_some() => {
-            Power { nodes: vec![format!("node/{name}")], on: verb == "start" }.then(Done::printed(""))
+            Power::new(vec![format!("node/{name}")], verb == "start").then(Done::printed(""))
         }
         (noun, verb) => Done::Missing(format!("k3d {noun} {verb}").trim_end().to_owned()),
     }

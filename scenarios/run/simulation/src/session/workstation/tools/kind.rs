@@ -7,6 +7,7 @@
 use k8s_openapi::jiff::Timestamp;
 use wavetank_engine::kernel::Instant;
 use wavetank_engine::objects::{Kind, json};
+use wavetank_engine::setup::Setup;
 
 use super::flags::KIND;
 use super::kind_config::Config;
@@ -140,7 +141,7 @@ fn create(hosts: &mut Hosts<'_>, line: &Line, invocation: &Invocation) -> Done {
     hosts.note_other_version("kind create cluster", line, "image");
     hosts.station.images.needs_loading = true;
     let report = move |hosts: &Hosts<'_>| {
-        let mut rest = report_creation(&name, hosts.world.setup().nodes.len());
+        let mut rest = report_creation(&name, hosts.world.setup());
         rest.calls.extend(labelling.into_iter().map(|words| (words, None)));
         Done::Started(rest)
     };
@@ -162,19 +163,24 @@ fn delete(hosts: &Hosts<'_>, name: &str, nodes: &[String]) -> Done {
     Done::Deletes(cluster, Box::new(Done::reported(report)))
 }
 
-fn report_creation(name: &str, nodes: usize) -> Rest {
-    let mut steps = vec![
-        format!("Ensuring node image ({IMAGE}) 🖼"),
-        format!("Preparing nodes {}", "📦 ".repeat(nodes)),
-        "Writing configuration 📜".to_owned(),
-        "Starting control-plane 🕹️".to_owned(),
-        "Installing CNI 🔌".to_owned(),
-        "Installing StorageClass 💾".to_owned(),
+fn report_creation(name: &str, setup: &Setup) -> Rest {
+    let nodes = setup.nodes.len();
+    let planes = (setup.control_planes() as usize).max(1);
+    let image = format!("Ensuring node image ({IMAGE}) 🖼");
+    let preparing = format!("Preparing nodes {}", "📦 ".repeat(nodes));
+    let steps = [
+        (image.as_str(), true),
+        (preparing.as_str(), true),
+        ("Configuring the external load balancer ⚖️", planes > 1),
+        ("Writing configuration 📜", true),
+        ("Starting control-plane 🕹️", true),
+        ("Installing CNI 🔌", true),
+        ("Installing StorageClass 💾", true),
+        ("Joining more control-plane nodes 🎮", planes > 1),
+        ("Joining worker nodes 🚜", nodes > planes),
     ];
-    if nodes > 1 {
-        steps.push("Joining worker nodes 🚜".to_owned());
-    }
-    let steps: String = steps.iter().map(|step| format!(" ✓ {step}\n")).collect();
+    let steps: String =
+        steps.iter().filter(|(_, is_taken)| *is_taken).map(|(step, _)| format!(" ✓ {step}\n")).collect();
     use_context(
         name,
         format!(

@@ -5,6 +5,7 @@
 //! cluster usually reports this one: see `clusters`.
 
 mod crictl;
+mod docker;
 mod flags;
 mod journalctl;
 mod k3d;
@@ -90,15 +91,27 @@ pub(super) struct NewContext {
 /// The part of a program that reads the cluster after a change.
 type Continuation = Box<dyn FnOnce(&Hosts<'_>) -> Done>;
 
-/// Nodes to switch on or off.
+/// Nodes to switch on or off, or to pause.
 #[must_use]
 pub(super) struct Power {
     /// As scripts name them: `node/worker-1`.
     pub nodes: Vec<String>,
-    pub on: bool,
+    pub switch: Switch,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Switch {
+    On,
+    Off,
+    Pause,
+    Unpause,
 }
 
 impl Power {
+    fn new(nodes: Vec<String>, on: bool) -> Power {
+        Power { nodes, switch: if on { Switch::On } else { Switch::Off } }
+    }
+
     fn then(self, done: Done) -> Done {
         Done::Switches(self, Box::new(|_| done))
     }
@@ -184,7 +197,7 @@ pub(super) fn call(hosts: &mut Hosts<'_>, name: &str, args: &[String], invocatio
         "apt-cache" => preparation::apt_cache(args)?,
         "apt-mark" => preparation::apt_mark(hosts, args)?,
         "crictl" => crictl::run(hosts, args),
-        "docker" => local_images::run_docker(hosts, args, cwd).or_else(|| remote::docker(hosts, args))?,
+        "docker" => docker::run(hosts, args, cwd)?,
         "journalctl" => journalctl::run(hosts, args),
         "kubelet" if args == ["--version"] => Done::printed(format!("Kubernetes {}\n", kubeadm::VERSION)),
         "k3d" => k3d::run(hosts, args),
@@ -298,10 +311,10 @@ impl Hosts<'_> {
     /// The switch of all nodes: off, or on again. A cluster of which any node has power counts as on.
     fn power(&self, on: bool) -> Power {
         if on != self.is_off() || self.is_deleted() {
-            return Power { nodes: Vec::new(), on };
+            return Power::new(Vec::new(), on);
         }
         let nodes = self.world.setup().nodes.iter().map(|node| format!("node/{}", node.name)).collect();
-        Power { nodes, on }
+        Power::new(nodes, on)
     }
 
     /// `containerd` and its version, as nodes report them.

@@ -1,4 +1,4 @@
-//! Ways to a node: `ssh NODE`, `scp`, and `docker exec` for clusters whose nodes are containers.
+//! Ways to a node: `ssh NODE` and `scp`.
 //!
 //! Hosts that are no nodes are not simulated.
 
@@ -57,26 +57,6 @@ pub(super) fn ssh(hosts: &mut Hosts<'_>, args: &[String]) -> Done {
         return Done::Missing(format!("ssh {host}").trim_end().to_owned());
     };
     enter(hosts, node, &[&line.operands[1..], &line.rest].concat())
-}
-
-/// `docker exec [-it] NODE COMMAND`
-pub(super) fn docker(hosts: &mut Hosts<'_>, args: &[String]) -> Option<Done> {
-    let (verb, args) = args.split_first()?;
-    let line = Line::of(args, &["e", "env", "u", "user", "w", "workdir"], 1);
-    let node = hosts.node_called(line.operand(0)).filter(|_| verb == "exec")?;
-    const KNOWN: &str = "detach detach-keys env env-file interactive privileged tty user workdir";
-    let own = args.iter().take_while(|arg| *arg != line.operand(0)).filter_map(|arg| arg.strip_prefix("--"));
-    let mut names = own.map(|arg| arg.split('=').next().unwrap_or(arg));
-    if let Some(name) = names.find(|name| !KNOWN.split(' ').any(|known| known == *name)) {
-        let usage = "Usage:  docker exec [OPTIONS] CONTAINER COMMAND [ARG...]";
-        let help = "Run 'docker exec --help' for more information";
-        return Some(Done::failed(format!("unknown flag: --{name}\n\n{usage}\n\n{help}\n"), 125));
-    }
-    let words = &line.operands[1..];
-    let shell = matches!(words, [word] if word.rsplit('/').next().is_some_and(|name| matches!(name, "bash" | "sh")));
-    // Unlike ssh, docker passes the words as they are.
-    let quoted: Vec<String> = words.iter().map(|word| format!("'{}'", word.replace('\'', "'\\''"))).collect();
-    Some(enter(hosts, node, if shell { &[] } else { &quoted }))
 }
 
 /// Goes to a node and carries out a command there, or opens a shell if there is none.
