@@ -12,6 +12,8 @@
 
 mod actions;
 mod active_faults;
+mod address_leases;
+mod adjustments;
 mod api_access;
 mod api_clients;
 mod api_services;
@@ -40,6 +42,7 @@ mod mailbox;
 mod metrics;
 mod mounts;
 mod operators;
+mod own_nodes;
 mod own_setups;
 mod packets;
 mod pod_faults;
@@ -72,6 +75,7 @@ pub use crate::packet_path::{Clients, Lookups};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use self::balancer::Router;
 use self::etcd_link::EtcdEffects;
 use crate::store::Store;
 use crate::{bootstrap, packet_path};
@@ -82,15 +86,14 @@ use controllers::custom::{CustomController, CustomEvent, ScriptMessage};
 use controllers::{ControllerManager, ControllerManagerEvent};
 use etcd::{EtcdEvent, Member};
 use kernel::out::{Action, RecordId};
-use kernel::{Endpoint, Instant, Network, Queue, Seed};
+use kernel::{Endpoint, Instant, Network, Queue};
 use kubelet::{Kubelet, KubeletEvent};
 use protocol::event::{Effects, EtcdValue, Event, Queued};
 use protocol::image_registry::Registries;
 use protocol::process::{Process, Processes};
 use protocol::request::Delivery;
-use protocol::scripted::Scripts;
 use protocol::setup::Setup;
-use protocol::trace::{Note, Origin, Record, Trace, TraceLevel};
+use protocol::trace::{Note, Origin, Trace, TraceLevel};
 use scheduler::{Scheduler, SchedulerEvent};
 
 /// A reserved watch number. A `WatchEnded` with this number is the signal to create the cluster's first objects.
@@ -159,8 +162,10 @@ pub struct World {
     held: Vec<(Endpoint, Endpoint, Queued)>,
     /// When the last message arrives that was sent during a link or watch fault. Later messages may queue behind it.
     backlog_until: Instant,
-    /// The load balancer in front of the API servers.
+    /// The connections to the API servers, and the load balancer in front of them.
     balancer: balancer::Balancer,
+    /// When the leases of the API servers' addresses may rest.
+    address_leases: address_leases::AddressLeases,
     /// Number of watches that kubelets have opened on other objects than pods.
     kubelet_watches: u64,
     /// The path of packets to pods: DNS, Services, routes and policies.
@@ -243,7 +248,8 @@ impl World {
             network: Network::default(),
             held: Vec::new(),
             backlog_until: Instant::START,
-            balancer: balancer::Balancer::default(),
+            balancer: balancer::Balancer::new(&setup),
+            address_leases: Default::default(),
             kubelet_watches: 0,
             packets: packets::Packets::new(),
             registries: Registries::default(),
@@ -385,6 +391,7 @@ impl World {
             Event::Retry(request) => self.pass(to, cause, |world, out| world.retry(request, out)),
             Event::DropWatches(client) => self.drop_watches(client, cause),
             Event::Silence { client, server } => self.silence(client, server),
+            Event::Balancer(event) => self.balancer_event(event),
 
             // Clients outside the cluster.
             Event::Outside(Delivery::WatchEnded { number: INSTALLER, .. }) => {
@@ -442,6 +449,12 @@ impl World {
 
     #[inline(never)]
     fn pass_to_api_server(&mut self, number: u8, event: ApiServerEvent, cause: RecordId) {
+        if matches!(event, ApiServerEvent::Advertise) && address_leases::skip_round(self, number) {
+            return;
+        }
+        if self.apiservers.get(usize::from(number)).is_some_and(|server| server.refuses(&event)) {
+            return self.miss_server(number, event, cause);
+        }
         if self.setup.outcomes_only && self.intercept(number, &event, cause) {
             return;
         }
@@ -450,6 +463,10 @@ impl World {
         // A slow etcd can cause timeouts without any injected fault, so check the control plane's health too.
         if matches!(event, ApiServerEvent::Deadline) {
             self.because(cause, World::request_component_check);
+            if !self.is_surely_healthy(Process::ApiServer(number)) {
+                address_leases::wake(self);
+                Router::of(self).wake_checks();
+            }
         }
 
         let mut out = self.out_of(Endpoint::ApiServer(number), self.now, cause);
@@ -512,6 +529,9 @@ impl World {
     #[inline(never)]
     fn pass_to_kubelet(&mut self, node: u32, event: KubeletEvent, cause: RecordId) {
         self.wake_status(node);
+        if matches!(event, KubeletEvent::StatusCheck) {
+            own_nodes::show_node(self, node);
+        }
         let mut effects = self.out_of(Endpoint::Kubelet(node), self.now, cause);
 
         // Nodes share one pool of addresses, and a kubelet cannot know how many are left. So the world passes that in.
@@ -638,39 +658,6 @@ impl World {
     }
 }
 
-/// Adjusting a run.
-impl World {
-    /// Replaces the seed of all random streams, to explore other outcomes on a clone.
-    pub fn reseed(&mut self, seed: u64) {
-        self.count_skipped_beats();
-        Arc::make_mut(&mut self.setup).seed = Seed(seed);
-    }
-
-    /// Replaces the functions written in scripts.
-    pub fn set_scripts(&mut self, scripts: Arc<dyn Scripts>) {
-        Arc::make_mut(&mut self.setup).scripts = scripts;
-    }
-
-    /// Sets how long an API server's work takes, in percent of the latency profile: 200 is twice as long.
-    pub fn slow_api_server(&mut self, number: u8, hundredths: u64) {
-        self.disturb_process(Process::ApiServer(number));
-        if let Some(server) = self.apiservers.get_mut(usize::from(number)) {
-            server.change_slowness(hundredths, self.now);
-            self.plan_api_work(number);
-        }
-    }
-
-    /// Removes the records so far, for example those before a script begins; the fingerprint and the ids continue.
-    pub fn forget_trace(&mut self) {
-        self.trace.forget();
-    }
-
-    /// Removes the oldest `count` records from the trace and returns them.
-    pub fn drain_trace(&mut self, count: usize) -> impl Iterator<Item = Record> + '_ {
-        self.trace.drain(count)
-    }
-}
-
 /// An etcd member, with the objects of the saved cluster if the run starts from one.
 fn new_member(number: u8, setup: &Setup) -> Member<EtcdValue> {
     let mut member = Member::new(number, &setup.formation, setup.seed, &setup.profile.etcd);
@@ -686,6 +673,8 @@ mod extension_tests;
 mod fault_tests;
 #[cfg(test)]
 mod hang_tests;
+#[cfg(test)]
+mod machine_tests;
 #[cfg(test)]
 mod outage_tests;
 #[cfg(test)]

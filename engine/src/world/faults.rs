@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::World;
 use super::active_faults::{ActiveFaults, Target};
 use super::assumptions::Checks;
+use super::balancer::Router;
 use super::causes::Recorder;
 use super::machines::AfterIt;
 use super::rest::Part;
@@ -67,6 +68,12 @@ impl Faults {
     /// Whether a fault prevents a process from running.
     pub(super) fn keep_down(&self, process: Process) -> bool {
         self.active.keep_down(process)
+    }
+
+    /// Whether a fault keeps the machine of a node off, once its kubelet has ended.
+    pub(super) fn keep_off(&self, node: u32) -> bool {
+        let has_fault = self.active.has(&Target::NoPower(node)) || self.active.has(&Target::ShutDown(node));
+        has_fault && !self.going_off.contains_key(&node)
     }
 
     /// Whether a fault has taken the pod network from a node.
@@ -151,7 +158,12 @@ impl World {
     /// Ends the matching parts of all faults because their effects were undone by other means. The end of a fault
     /// without remaining parts is recorded.
     pub fn mended(&mut self, which: impl Fn(&Fault) -> bool) {
-        self.release(which, &mut Vec::new());
+        let mut parts = Vec::new();
+        self.release(which, &mut parts);
+        // The packet path has a copy of the faults of pods.
+        for part in parts.iter().filter(|part| part.find_frozen_node().is_some()) {
+            self.settle(part, false);
+        }
     }
 
     /// Moves the matching parts of all faults to `parts`. Returns the names of the faults that are over, in order.
@@ -488,7 +500,7 @@ impl World {
         if let (Endpoint::ApiServer(server), client) | (client, Endpoint::ApiServer(server)) = (from, to)
             && !matches!(client, Endpoint::Etcd(_))
         {
-            self.expect_silence(client, server);
+            Router::of(self).expect_silence(client, server);
         }
         self.disturb_etcd(from, to);
     }

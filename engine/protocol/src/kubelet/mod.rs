@@ -58,8 +58,8 @@ pub enum KubeletEvent {
     Directory,
     /// Time to create missing mirror pods.
     Mirror,
-    /// A user has written the status of the node. It stands for the kubelet's watch on its Node.
-    NodeWritten,
+    /// Another client is about to replace this version of the node's status. It stands for the watch on the Node.
+    NodeWritten(u64),
     /// The container runtime answers again.
     RuntimeBack,
     /// Time to try again to create the node's CSINode.

@@ -363,6 +363,7 @@ impl Grouping<'_> {
             Act::Started => Action::ProcessStarts,
             Act::Ended(how) => Action::ProcessEnds(*how),
             Act::Leading => Action::Leads,
+            Act::Balanced(state) => Action::Balanced(*state),
             Act::Pod { step, detail } => match step {
                 PodStep::SandboxReady => Action::Prepares,
                 PodStep::PullStarted if took_time && matches!(last, Some(Action::FailsToPull { .. })) => {
@@ -419,7 +420,7 @@ impl Grouping<'_> {
     /// A record that says what the write after it is for.
     fn announces(&self, link: usize) -> Option<Action> {
         Some(match self.act(link)? {
-            Act::Command(line) => Action::Command(line.clone()),
+            Act::Command(line, _) => Action::Command(line.clone()),
             Act::Schedule(choice) => {
                 Action::Chooses { node: choice.node.clone(), fitting: choice.fitting, nodes: choice.nodes }
             }

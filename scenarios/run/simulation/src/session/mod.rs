@@ -632,7 +632,7 @@ impl Session {
         let mut ignored = Vec::new();
         match &mut running.program {
             Program::Kubectl(kubectl) => {
-                kubectl.streams.drain(..).for_each(|number| self.world.unwatch(number));
+                kubectl.streams.drain(..).chain(kubectl.request).for_each(|number| self.world.unwatch(number));
                 ignored.clone_from(&kubectl.ignored);
             }
             Program::Etcdctl(etcdctl) => {
@@ -649,6 +649,7 @@ impl Session {
         let record = running.record;
         let agent = running.agent;
         self.world.note(record, Note::new(agent, What::Exited { code }));
+        self.give_up_raw(process);
         self.note_ignored(ignored);
         self.client_ended(process);
     }
