@@ -7,6 +7,7 @@ mod ci;
 mod conformance_controllers;
 mod conformance_etcd;
 mod conformance_scheduler;
+mod control_plane_faults;
 mod debugging;
 mod determinism;
 mod etcd_store;
