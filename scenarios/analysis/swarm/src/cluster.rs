@@ -1,6 +1,7 @@
 //! Draws a random cluster: number and size of nodes, replicas of the control plane, latencies, an installer.
 
 use serde_json::{Value, json};
+use wavetank_engine::distribution::Distribution;
 
 use super::draw::Draw;
 
@@ -29,6 +30,16 @@ impl Shape {
 
     pub fn kubelets(&self) -> Vec<String> {
         self.nodes.iter().map(|node| format!("kubelet/{node}")).collect()
+    }
+
+    /// The machines of the control plane and the workers, as faults name them.
+    pub fn machines(&self) -> Vec<String> {
+        let mut nodes = self.nodes.clone();
+        if let Some(installer) = self.installer.and_then(Distribution::by_name) {
+            let further = (1..self.etcd.len() as u32).map(|n| installer.control_plane_node(n, false));
+            nodes.extend(further.map(|node| node.name.to_string()));
+        }
+        nodes.iter().map(|node| format!("node/{node}")).collect()
     }
 
     /// The control plane and the kubelets.

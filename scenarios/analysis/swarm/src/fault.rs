@@ -159,23 +159,7 @@ impl Fault {
             Fault::Power(node) | Fault::ShutDown(node) => session.restart(&format!("node/{node}")),
             Fault::Zone(zone) => session.restart(&format!("zone/{zone}")),
             Fault::Cut { from, to, .. } | Fault::Link { from, to, .. } => {
-                let a = session.endpoint(from)?;
-                let b = session.endpoint(to)?;
-                let world = session.world_mut();
-                for (a, b) in [(a, b), (b, a)] {
-                    world.trouble_link(a, b, Trouble::default());
-                    world.mend_link(a, b);
-                }
-                let mut over = Vec::new();
-                for struck in world.fault_log().iter().filter(|struck| struck.ended.is_none()) {
-                    let is_of_links = matches!(struck.note.kind(), Some(FaultKind::Partition | FaultKind::BadLink));
-                    if is_of_links && struck.note.names == [from.as_str(), to.as_str()] {
-                        over.push(struck.name.clone());
-                    }
-                }
-                over.sort();
-                over.iter().for_each(|name| world.fault_ended(name));
-                Ok(format!("healed: {from}, {to}"))
+                over(session, &[FaultKind::Partition, FaultKind::BadLink], &[from, to])
             }
             Fault::Disk { member, .. } => session.disk(member, DiskSpeed::default()),
             Fault::Cpu { server, .. } => session.slow_cpu(server, 1.0),
@@ -189,7 +173,7 @@ impl Fault {
                 Ok("the certificates are new".to_owned())
             }
             Fault::FullDisk(member) => {
-                let space = over(session, &[FaultKind::FullDisk], member);
+                let space = over(session, &[FaultKind::FullDisk], &[member]);
                 let _ = session.restart(member);
                 space
             }
@@ -201,17 +185,17 @@ impl Fault {
             }
             Fault::Clock { process, .. } => session.clock_skew(process, 0),
             Fault::WatchDelay { client, .. } => session.watch_delay(client, Duration::ZERO),
-            Fault::WatchDrop { client, .. } => over(session, &[FaultKind::WatchDelay, FaultKind::WatchDrop], client),
+            Fault::WatchDrop { client, .. } => over(session, &[FaultKind::WatchDelay, FaultKind::WatchDrop], &[client]),
             Fault::Webhook { name, .. } => session.webhook_up(name),
         }
     }
 }
 
-/// Ends all faults of these kinds that were begun for this name.
-fn over(session: &mut Session, kinds: &[FaultKind], name: &str) -> Result<String, Diagnostic> {
+/// Ends all faults of these kinds that were begun for these names.
+fn over(session: &mut Session, kinds: &[FaultKind], names: &[&str]) -> Result<String, Diagnostic> {
     let mut ids: Vec<FaultId> = Vec::new();
     for struck in session.world().fault_log().iter().filter(|struck| struck.ended.is_none()) {
-        if struck.note.names == [name] && kinds.iter().any(|kind| struck.note.targets.contains_key(kind)) {
+        if struck.note.names == names && kinds.iter().any(|kind| struck.note.targets.contains_key(kind)) {
             ids.push(struck.id);
         }
     }

@@ -53,6 +53,7 @@ pub(super) const KINDS: &[Kind] = &[
             Fault::Link { from, to, loss: 0, delay: draw.number(5, 2_000) }
         })
     }),
+    fault("machine", 35, 2, |draw, shape, _| lasting(draw, 60, |draw| strike_machine(draw, shape))),
     fault("slow-disk", 30, 2, |draw, shape, _| {
         lasting(draw, 90, |draw| Fault::Disk { member: draw.name(&shape.etcd), fsync: draw.number(20, 800) })
     }),
@@ -143,6 +144,24 @@ fn lasting(draw: &mut Draw, longest: u64, make: impl FnOnce(&mut Draw) -> Fault)
 fn cut(draw: &mut Draw, shape: &Shape, both: bool) -> Fault {
     let (from, to) = ends(draw, shape);
     Fault::Cut { from, to, both }
+}
+
+/// A fault of all processes of one machine, or of its links to another machine or to the clients.
+fn strike_machine(draw: &mut Draw, shape: &Shape) -> Fault {
+    let mut places = shape.machines();
+    // The machines of the control plane are the last ones.
+    let first = if draw.chance(70) { places.len().saturating_sub(shape.etcd.len()) } else { 0 };
+    let from = places.remove(draw.number(first as u64, places.len() as u64 - 1) as usize);
+    places.push("outside".to_owned());
+    let to = draw.name(&places);
+    match draw.number(0, 5) {
+        0 => Fault::Crash(from),
+        1 => Fault::Hang(from),
+        2 => Fault::Cpu { server: from, factor: draw.number(2, 50) },
+        3 => Fault::Clock { process: from, by: draw.number(0, 60) as i64 - 30 },
+        4 => Fault::Link { from, to, loss: draw.number(1, 40), delay: 0 },
+        _ => Fault::Cut { from, to, both: draw.chance(60) },
+    }
 }
 
 /// The ends of a link that is in use: between etcd members, or between an API server and a client.

@@ -40,8 +40,8 @@ pub fn wrong(world: &World, watcher: &Watcher) -> Option<Broken> {
     let given_up = watcher.given_up();
     let unseen = watcher.unseen();
     let all = All { world, given_up, unseen, pods: pods.iter().filter_map(|object| object.as_pod()).collect() };
-    let checks: [fn(&All<'_>) -> Option<Broken>; 10] =
-        [members, nodes, disks, deleting, owners, deployments, sets, daemons, jobs, endpoints];
+    let checks: [fn(&All<'_>) -> Option<Broken>; 11] =
+        [members, servers, nodes, disks, deleting, owners, deployments, sets, daemons, jobs, endpoints];
     checks.iter().find_map(|check| check(&all))
 }
 
@@ -94,6 +94,18 @@ fn members(all: &All<'_>) -> Option<Broken> {
     // Recent writes, such as leases, may not have reached every member yet.
     if most - minimum > 3 {
         return eventually("etcd's members catch up", "", format!("their revisions are {revisions:?}"));
+    }
+    None
+}
+
+fn servers(all: &All<'_>) -> Option<Broken> {
+    let setup = all.world.setup();
+    let slice = all.world.object(Kind::EndpointSlice, &Key::new("default", "kubernetes"));
+    let endpoints = slice.as_ref().and_then(|slice| slice.as_resource::<EndpointSlice>()?.api.endpoints.as_ref());
+    let listed = BTreeSet::from_iter(endpoints.into_iter().flatten().flat_map(|it| it.addresses.iter().cloned()));
+    let wanted = BTreeSet::from_iter((0..setup.api_servers).map(|server| setup.address_of_server(server).to_string()));
+    if setup.has_address_leases() && listed != wanted {
+        return eventually("API servers are in their Service", "kubernetes", format!("it lists {listed:?}"));
     }
     None
 }
