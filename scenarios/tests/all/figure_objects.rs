@@ -118,7 +118,13 @@ fn a_command_is_recorded_as_it_was_typed() {
             lines.push(record["line"].as_str().unwrap().to_owned());
         }
     }
-    insta::assert_snapshot!(lines.join("\n"), @"");
+    insta::assert_snapshot!(lines.join("\n"), @r"
+    kubectl create deployment web --image=nginx --replicas=2
+    kubectl create secret generic db --from-literal=password=$PASSWORD --dry-run=client -o yaml
+    kubectl set env deployment/web PASSWORD=$PASSWORD
+    kubectl run client --image=… --env=… -- -a $@
+    kubectl annotate deployment web note=typed
+    ");
 }
 
 #[test]
