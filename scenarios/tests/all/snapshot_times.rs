@@ -306,6 +306,29 @@ fn a_loss_that_shows_after_the_next_action_stands_under_its_fault() {
 }
 
 #[test]
+fn what_the_control_plane_loses_on_a_machine_stands_under_its_fault() {
+    for (fault, loss) in [
+        (r#"crash("etcd-0")"#, "nodes: 4 of 5 ready"),
+        (r#"hang("node/worker-1")"#, "a pod hangs"),
+        (r#"partition("worker-1", ["control-plane", "control-plane-2", "control-plane-3"])"#, "the DNS lookup fails"),
+    ] {
+        let folder = Folder::outside_of_repositories();
+        let script = format!(
+            r#"cluster(#{{ like: "kubeadm", etcd: 3, nodes: 2 }}); kubectl("apply -f app.yaml");
+            run_for("20s"); traffic("service/web", #{{ rps: 5 }}); run_for("5s"); mark("fault"); {fault};
+            run_for("20s"); mark("next"); kubectl("create configmap unrelated --request-timeout=8s"); run_for("70s");"#
+        );
+        folder.write("t.rhai", &script);
+        folder.write("app.yaml", &write_replicas(4, 1, ""));
+        folder.run("test t.rhai --update").ends(0);
+
+        let snapshot = folder.read("t.snapshot");
+        let (first, last) = snapshot.split_once("# next").unwrap();
+        assert!(first.contains(loss) && !last.contains(loss), "{snapshot}");
+    }
+}
+
+#[test]
 fn requests_to_pods_that_hang_are_not_put_down_to_a_link() {
     let actions = r#"
         run_for("20s");

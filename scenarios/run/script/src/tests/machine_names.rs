@@ -61,6 +61,24 @@ fn a_machine_hangs_with_its_pods_until_it_is_resumed_or_loses_power() {
 }
 
 #[test]
+fn a_script_that_ends_before_a_hanging_machine_is_noticed_is_reported() {
+    let run =
+        plain(&format!(r#"{ONE} hang("node/worker-1"); run_for("5s"); expect(get("node/worker-1").ready, "ok");"#));
+    let said = format!("{}{}", report(&run), run.transcript.text());
+    assert!(said.contains("before the cluster noticed it"), "{said}");
+}
+
+#[test]
+fn the_resilience_report_finds_the_first_sign_of_a_lost_control_plane_machine() {
+    holds(
+        THREE,
+        r#"let number = parse_int(leader("etcd").sub_string(5));
+        crash("node/" + ["control-plane", "control-plane-2", "control-plane-3"][number]); run_for("10s");
+        expect(resilience().faults[0].detected_by == "new leader of etcd", "long before the node is not ready");"#,
+    );
+}
+
+#[test]
 fn outside_is_the_clients_and_only_has_links() {
     holds(
         ONE,

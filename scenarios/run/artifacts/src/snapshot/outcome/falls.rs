@@ -123,6 +123,21 @@ fn stops_server(fault: &Fault, number: u8) -> bool {
         || [Down, Hang, FullDisk, Partition, BadLink].into_iter().any(|kind| has(kind, Target::Etcd(number)))
 }
 
+/// Whether a fault puts the pods of a node out of reach, and so perhaps a DNS server.
+pub(super) fn takes_pods_away(fault: &Fault) -> bool {
+    use FaultKind::{BadLink, Hang, NoPower, Partition, PodNetwork, Pods, ShutDown};
+
+    let has = |kind| fault.targets.contains_key(&kind);
+    let count_nodes = |kind| list_targets(fault, kind).iter().filter(|it| matches!(it, Target::Kubelet(_))).count();
+    let is_frozen = has(Hang) && has(Pods);
+    is_frozen
+        || has(NoPower)
+        || has(ShutDown)
+        || has(PodNetwork)
+        || count_nodes(Partition) > 1
+        || count_nodes(BadLink) > 1
+}
+
 /// The start of the latest such fault that has begun by one instant, and has not ended before another.
 pub(super) fn find_fault(
     account: &Account,

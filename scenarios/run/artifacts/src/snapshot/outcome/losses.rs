@@ -151,12 +151,16 @@ impl Outcome<'_> {
             LossCause::Link => &[FaultKind::Partition, FaultKind::BadLink, FaultKind::Pods],
             LossCause::PodNetwork => &[FaultKind::PodNetwork],
             LossCause::Hang => &[FaultKind::Pods],
+            LossCause::Dns => &[],
             _ => return None,
         };
 
         // Such a request is lost at its timeout, so the fault may be over by then.
         let sent = at.saturating_sub(traffic.timeout.unwrap_or(0) + LAG);
-        let fits = |fault: &Fault| kinds.iter().any(|kind| fault.targets.contains_key(kind));
+        let fits = |fault: &Fault| {
+            kinds.iter().any(|kind| fault.targets.contains_key(kind))
+                || reason.cause == Some(LossCause::Dns) && falls::takes_pods_away(fault)
+        };
         falls::find_fault(self.account, at.saturating_sub(1), sent, fits).map(|began| self.step_at(began))
     }
 
