@@ -11,8 +11,10 @@
 use super::{ApiServer, ApiServerEvent, address_lease};
 use kernel::{Duration, Instant};
 use protocol::api_server::ShutdownWait;
+use protocol::client::Agent;
 use protocol::event::{Effects, Event};
 use protocol::setup::Setup;
+use protocol::trace::{Note, What};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Shutdown {
@@ -41,8 +43,9 @@ impl ApiServer {
             }
     }
 
+    /// Whether the server has closed its port after SIGTERM.
     #[inline]
-    fn has_closed_port(&self) -> bool {
+    pub fn has_closed_port(&self) -> bool {
         matches!(self.shutdown, Some(Shutdown::Drains | Shutdown::IsOver))
     }
 
@@ -91,6 +94,7 @@ impl ApiServer {
             && (!awaits_address || self.has_withdrawn_address())
         {
             self.shutdown = Some(Shutdown::Drains);
+            out.note(Note::new(Agent::ApiServer(self.me), What::PortClosed));
             self.wait_for(ShutdownWait::Connections, setup.flags.api_server.request_timeout, out);
         }
 

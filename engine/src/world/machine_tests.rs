@@ -10,6 +10,7 @@ use protocol::client::Agent;
 use protocol::distribution::Distribution;
 use protocol::request::{Body, Request, Subresource, Verb};
 use protocol::status::Status;
+use protocol::trace::What;
 
 const SERVER: Process = Process::ApiServer(0);
 
@@ -159,6 +160,8 @@ fn a_server_finishes_what_it_has_accepted_refuses_the_rest_and_waits_a_minute_fo
     run(&mut world, 58);
     assert_eq!(take_errors(&mut world), [Some(Status::refused()), None]);
     assert!(world.is_running(SERVER));
+    let closed = world.trace().records().iter().find(|record| matches!(record.note.what, What::PortClosed));
+    assert_eq!(closed.map(|record| record.at), Some(Instant::START + Duration::from_secs(15)));
     run(&mut world, 2);
     assert!(!world.is_running(SERVER));
 }

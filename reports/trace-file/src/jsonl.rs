@@ -194,12 +194,13 @@ pub fn what_name(what: &What) -> &'static str {
         What::Wait(_) => "wait",
         What::Input { .. } => "input",
         What::Balanced { .. } => "balanced",
+        What::PortClosed => "port-closed",
     }
 }
 
 fn fields(what: &What, names: &mut Names<'_>, json: &mut Json) {
     match what {
-        What::Started | What::Reconcile | What::Leading => {}
+        What::Started | What::Reconcile | What::Leading | What::PortClosed => {}
         What::Ended { how } => {
             json.text("how", how.as_str());
             if let Some(code) = how.code() {

@@ -164,6 +164,8 @@ pub enum What {
     Balanced {
         state: Backend,
     },
+    /// An API server that shuts down refuses new requests from now on. Its process may run for much longer.
+    PortClosed,
 }
 
 /// A step in the life of a container. Its creation, start and readiness are [`PodStep`]s.

@@ -48,7 +48,7 @@ use protocol::trace::{Note, Origin, Trace, What};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Causes {
     pub are_wanted: bool,
-    /// The last end of each process.
+    /// The last end of each process. For its clients, an API server ends when it closes its port.
     ends: BTreeMap<Process, RecordId>,
     /// What has last changed the demand on a workload, by the name of its kind.
     demands: BTreeMap<(String, Key), RecordId>,
@@ -348,6 +348,9 @@ impl<'a> Recorder<'a> {
             // `World::etcd_event` ends a member without a record of its process.
             (What::Etcd(EtcdNote::Stopped), Agent::Etcd(member), _) => {
                 self.causes.ends.insert(Process::Etcd(member), id);
+            }
+            (What::PortClosed, Agent::ApiServer(server), _) => {
+                self.causes.ends.insert(Process::ApiServer(server), id);
             }
             (What::Etcd(step), Agent::Etcd(member), _) => self.remember_election(id, member, *step),
             (What::Reply { .. }, _, Some((Kind::Lease, key))) => self.remember_lease_reply(key, &note.what),

@@ -11,9 +11,10 @@ use kernel::out::RecordId;
 use protocol::process::Process;
 
 impl Explainer<'_> {
-    /// Why a process does nothing: its end, or the fault that makes it hang.
+    /// Why a process does nothing: its end, its closed port, or the fault that makes it hang.
     pub(super) fn find_halt(&self, process: Process) -> Option<RecordId> {
-        if self.health.is_running(process) {
+        let is_closed = matches!(process, Process::ApiServer(n) if self.apiservers[usize::from(n)].has_closed_port());
+        if self.health.is_running(process) && !is_closed {
             return self.faults.find_record(&Target::Hangs(process));
         }
         // The fault that has ended the process may be over, while a later fault keeps the process down.

@@ -36,7 +36,7 @@ impl<'a> Faults<'a> {
                 self.began(&fault.label, record.at);
             }
             What::FaultEnded { fault } => self.ended(fault, record.at),
-            What::Ended { .. } | What::Etcd(EtcdNote::Stopped) => {
+            What::Ended { .. } | What::PortClosed | What::Etcd(EtcdNote::Stopped) => {
                 if let Some(down) = self.down(record.note.by).filter(|_| !self.is_kubelet_without_power(record.note.by))
                 {
                     self.began(&down, record.at);

@@ -267,7 +267,7 @@ fn find_failure(log: &Log<'_>, exit: Place) -> (Symptom, Option<Place>) {
     let behind = log.behind.get(&last).copied();
     match log.entry(last).act {
         Act::Balanced(_) => (Symptom::NoServer, Some(last)),
-        Act::FaultBegan(_) | Act::Ended(_) | Act::Member(_) => (Symptom::NoAnswer, Some(last)),
+        Act::FaultBegan(_) | Act::Ended(_) | Act::PortClosed | Act::Member(_) => (Symptom::NoAnswer, Some(last)),
         _ if log.behind.contains_key(&exit) => (Symptom::NoAnswer, Some(last)),
         Act::Wait(wait) if wait.awaited == Awaited::Connection => (Symptom::NoConnection, behind),
         Act::Reply { code: code @ 400.., .. } => (Symptom::Status(code), behind),

@@ -254,7 +254,9 @@ impl Reader<'_> {
         let entry = self.log.entry(place);
         let process = agent_name(self.log.setup, entry.by);
         match entry.act {
-            Act::Ended(_) | Act::Member(EtcdNote::Stopped) => self.begin(ComponentState::Down, &process, place),
+            Act::Ended(_) | Act::PortClosed | Act::Member(EtcdNote::Stopped) => {
+                self.begin(ComponentState::Down, &process, place)
+            }
             Act::Started | Act::Member(EtcdNote::Started) => {
                 self.end(ComponentState::Down, &process, place);
                 self.add(ComponentState::Started, &process, place);

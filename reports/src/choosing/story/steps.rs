@@ -362,6 +362,7 @@ impl Grouping<'_> {
             Act::FaultEnded(fault) => Action::FaultEnds(fault.clone()),
             Act::Started => Action::ProcessStarts,
             Act::Ended(how) => Action::ProcessEnds(*how),
+            Act::PortClosed => Action::Other("closes its port"),
             Act::Leading => Action::Leads,
             Act::Balanced(state) => Action::Balanced(*state),
             Act::Pod { step, detail } => match step {

@@ -391,6 +391,7 @@ pub(super) fn record(log: &Log<'_>, entry: &Entry) -> String {
         Act::Mark(text) => return format!("mark: {text}"),
         Act::Scaling(scaling) => format!("scaling {} → {}", scaling.current, scaling.replicas),
         Act::Started => "started".to_owned(),
+        Act::PortClosed => "closed its port".to_owned(),
         Act::Ended(how) => format!("ended: {}", how.as_str()),
         Act::Restarting(after) => format!("restarting after {}", short(after.unsigned_abs())),
         Act::Member(note) => what_name(&What::Etcd(*note)).to_owned(),

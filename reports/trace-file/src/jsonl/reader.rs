@@ -196,6 +196,7 @@ impl Reader {
             "input" => What::Input { text: text(&fields.text) },
             "balanced" => What::Balanced { state: word(&Backend::ALL, Backend::as_str, &fields.state)? },
             "leading" => What::Leading,
+            "port-closed" => What::PortClosed,
             "ended" => What::Ended { how: word(&words.endings, Ending::as_str, &fields.how)? },
             "restarting" => What::Restarting { after: nanos(fields.after) },
             "scraped" => What::Scraped { pods: fields.number(fields.pods, "pods")? },

@@ -410,7 +410,8 @@ fn next(what: &What) -> Option<What> {
         What::Container(_) => What::Wait(Wait::new(Awaited::Watch, Duration::from_secs(2))),
         What::Wait(_) => What::Input { text: "demand".into() },
         What::Input { .. } => What::Balanced { state: protocol::balancer::Backend::Down },
-        What::Balanced { .. } => return None,
+        What::Balanced { .. } => What::PortClosed,
+        What::PortClosed => return None,
     })
 }
 

@@ -100,6 +100,7 @@ variants!(What:
     25 Wait(wait),
     26 Input { text },
     27 Balanced { state },
+    28 PortClosed,
 );
 
 variants!(EtcdNote:

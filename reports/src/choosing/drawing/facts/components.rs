@@ -137,7 +137,7 @@ impl Reader {
             (What::Started | What::Etcd(EtcdNote::Started), _) => self.started(note.by, at),
             (What::Leading, _) => self.processes.entry(note.by).or_default().leads.push(at),
             (What::Balanced { state }, _) => self.processes.entry(note.by).or_default().opinions.push((at, *state)),
-            (What::Etcd(EtcdNote::Stopped), _) => self.ended(note.by, at, None),
+            (What::Etcd(EtcdNote::Stopped) | What::PortClosed, _) => self.ended(note.by, at, None),
             (What::Committed { change: Change::Node { created: true, .. }, .. }, Some((_, key))) => {
                 self.nodes.entry(key.name.to_string()).or_default().is_new = true;
             }

@@ -136,6 +136,8 @@ pub(super) enum Act {
     Scaling(Box<Scaling>),
     Started,
     Ended(Ending),
+    /// An API server is down for new requests, although its process has not ended.
+    PortClosed,
     /// The supervisor of a process will start it again after this time. [ns]
     Restarting(i64),
     /// A member of etcd starts, stops, takes part in an election or runs out of space.
@@ -249,6 +251,7 @@ impl<'a> Log<'a> {
                 | Act::FaultEnded(_)
                 | Act::Started
                 | Act::Ended(_)
+                | Act::PortClosed
                 | Act::Leading
                 | Act::Balanced(_)
                 | Act::Member(_)
@@ -503,6 +506,7 @@ fn act(what: &What) -> Act {
         What::Mark { text } => Act::Mark(text.clone()),
         What::Started => Act::Started,
         What::Ended { how } => Act::Ended(*how),
+        What::PortClosed => Act::PortClosed,
         What::Restarting { after } => Act::Restarting(after.as_nanos() as i64),
         What::Wait(wait) => Act::Wait(*wait),
         What::Input { text } => Act::Input(text.clone()),

@@ -146,6 +146,7 @@ impl Steps {
             What::Pod { step, detail } => pod_step(*step, detail),
             What::Leading => described(Weight::Notable, "became the leader"),
             What::Started => described(Weight::Notable, "started"),
+            What::PortClosed => described(Weight::Notable, "closed its port"),
             What::Ended { how } => described(Weight::Notable, format!("ended: {}", how.as_str())),
             What::Balanced { state } => described(Weight::Notable, describe_backend(*state)),
             What::Scaling(scaling) if scaling.current != scaling.replicas => {
