@@ -274,3 +274,49 @@ fn a_bystander_is_not_the_root() {
     }
     insta::assert_snapshot!(answers);
 }
+
+/// A client writes every second while a fault strikes a control plane of three machines.
+fn run_client(name: &str, fault: &str) -> Folder {
+    let script = format!(
+        r#"cluster(#{{ like: "kubeadm", etcd: 3, nodes: 1 }});
+        during("2s", "40s", || {fault});
+        for n in 0..45 {{
+            start(`create configmap note-${{n}} --request-timeout=8s`);
+            run_for("1s");
+        }}
+        run_for("15s");"#
+    );
+    run(name, &script)
+}
+
+#[test]
+fn failed_and_slow_commands_lead_to_their_server_and_its_fault() {
+    let faults = [
+        ("power", r#"crash("node/control-plane")"#),
+        ("frozen", r#"hang("kube-apiserver-1")"#),
+        ("cut", r#"partition("node/control-plane-2", "outside")"#),
+        ("quorum", r#"crash(["etcd-1", "etcd-2"])"#),
+    ];
+    let mut answers = String::new();
+    for (name, fault) in faults {
+        answers += &format!("{fault}\n{}", ask(&run_client(name, fault), &["kubectl"]));
+    }
+    insta::assert_snapshot!(answers);
+}
+
+#[test]
+fn the_chart_counts_failed_commands_above_the_server_that_fails_its_checks() {
+    let folder = run_client("member", r#"crash("etcd-1")"#);
+    folder.run("chart -o chart.svg").ends(0);
+    let questions = ["kube-apiserver-1 --max-events 0", "kubectl/get", "kubectl --nth 9"];
+    insta::assert_snapshot!(format!("{}\n\n{}", texts(&folder.read("chart.svg")), ask(&folder, &questions)));
+}
+
+#[test]
+fn a_command_that_a_single_server_refuses_leads_to_its_end() {
+    let script = r#"cluster(#{ nodes: 1 });
+        crash("kube-apiserver");
+        expect(kubectl("get pods").code == 1, "it is refused");
+        expect(kubectl("get --raw /readyz").code == 1, "so is a health check");"#;
+    insta::assert_snapshot!(ask(&run("refused", script), &["kubectl"]));
+}

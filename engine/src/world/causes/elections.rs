@@ -55,6 +55,12 @@ impl Explainer<'_> {
         }
     }
 
+    /// The victory of a leader that was elected while a request was open.
+    pub(super) fn find_election_since(&self, request: RecordId) -> Option<RecordId> {
+        let (_, victory) = self.causes.elections.victory?;
+        (keep_record(request)? < victory).then_some(victory)
+    }
+
     pub(super) fn explain_election(&self, member: u8, step: EtcdNote) -> Explanation {
         let Elections { campaign, victory, .. } = self.causes.elections;
         let of_term = |known: Option<(u64, RecordId)>, term| Some(known.filter(|known| known.0 == term)?.1);

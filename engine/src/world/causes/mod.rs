@@ -258,6 +258,10 @@ impl<'a> Explainer<'a> {
             (What::Committed { revision, .. }, ..) if keep_record(named).is_none() => {
                 Explanation::caused_by(self.causes.deliveries.find_write(*revision))
             }
+            (What::Reply { to: Agent::Kubectl(_), code, .. }, Agent::ApiServer(server), _) => {
+                let obstacle = if *code >= 500 { self.find_obstacle_to_storage(server) } else { None };
+                Explanation::held_up_by(obstacle.or_else(|| self.find_election_since(named)))
+            }
             (What::Reply { code: 500.., .. }, Agent::ApiServer(server), _) => {
                 Explanation::held_up_by(self.find_obstacle_to_storage(server))
             }

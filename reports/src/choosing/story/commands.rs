@@ -1,4 +1,4 @@
-//! The commands of kubectl that have failed or were slow, in groups with the same symptom and the same root.
+//! The commands of kubectl that have failed or were slow, in groups with the same symptom, server and root.
 //!
 //! The steps of a command are its own records. What was in its way is a second cause, and gets a table of its own.
 
@@ -51,6 +51,8 @@ struct Case {
     symptom: Symptom,
     /// The record of what was in its way.
     obstacle: Option<Place>,
+    /// The API server that the symptom is about.
+    server: Option<u8>,
 }
 
 /// The story of the last group with those of the earlier ones, or of the one group that the question chooses. `verb`
@@ -92,14 +94,14 @@ pub(super) fn explain(log: &Log<'_>, verb: &str, question: &Question<'_>) -> Res
 
 /// In the order of their first commands.
 fn list_groups(log: &Log<'_>, verb: &str) -> Vec<Vec<Case>> {
-    let mut groups: BTreeMap<(bool, Symptom, Option<Place>), Vec<Case>> = BTreeMap::new();
+    let mut groups: BTreeMap<(bool, Symptom, Option<u8>, Option<Place>), Vec<Case>> = BTreeMap::new();
     for &(start, exit) in &log.commands {
         let Act::Command(_, command) = &log.entry(start).act else { continue };
         if (verb.is_empty() || name_action(command) == verb)
             && let Some(case) = Case::read(log, start, exit)
         {
-            let root = case.obstacle.map(|obstacle| chain(log, obstacle, |_| false)[0]);
-            groups.entry((case.has_failed, case.symptom, root)).or_default().push(case);
+            let root = case.obstacle.map(|obstacle| find_root(log, obstacle));
+            groups.entry((case.has_failed, case.symptom, case.server, root)).or_default().push(case);
         }
     }
 
@@ -116,12 +118,11 @@ fn tell_group(log: &Log<'_>, group: &[Case], subject: &str, all: bool) -> Story 
     let began = log.entry(first.start).at;
     let ended = log.entry(first.exit).at;
     let records = first.list_records(log);
-    let server = first.find_server(log, &records);
-    let name = server.map_or("the API server".to_owned(), |server| name_server(log, server));
+    let name = first.server.map_or("the API server".to_owned(), |server| name_server(log, server));
 
     let mut story = Story::new(subject, "", if first.has_failed { "Failed" } else { "Slow" });
     story.headline = format!("{}: {}", describe_group(log, group), first.symptom.describe(&name));
-    story.note = server.and_then(|server| first.describe_balancer(log, server)).unwrap_or_default();
+    story.note = first.describe_balancer(log).unwrap_or_default();
     story.at = ended;
     story.took = ended.abs_diff(began);
     story.ended = group.iter().map(|case| log.entry(case.exit).at).max();
@@ -137,7 +138,7 @@ fn tell_group(log: &Log<'_>, group: &[Case], subject: &str, all: bool) -> Story 
     story
 }
 
-/// `12 commands that began from 4.050s to 21.300s failed`.
+/// `12 commands from 4.050s to 21.300s failed`.
 fn describe_group(log: &Log<'_>, group: &[Case]) -> String {
     let began = |case: &Case| instant(log.entry(case.start).at);
     let longest = group.iter().map(|case| log.entry(case.exit).at.abs_diff(log.entry(case.start).at)).max();
@@ -153,6 +154,10 @@ fn describe_group(log: &Log<'_>, group: &[Case]) -> String {
     }
 }
 
+fn find_root(log: &Log<'_>, place: Place) -> Place {
+    chain(log, place, |_| false)[0]
+}
+
 fn name_server(log: &Log<'_>, server: u8) -> String {
     if log.setup.api_servers < 2 { "the API server".to_owned() } else { log.name(Agent::ApiServer(server)) }
 }
@@ -162,7 +167,7 @@ impl Symptom {
         match self {
             Symptom::NoConnection => format!("the balancer waited in vain for {server}"),
             Symptom::NoServer => "the balancer had marked every API server down".to_owned(),
-            Symptom::NoAnswer => format!("{server} gave no good answer"),
+            Symptom::NoAnswer => format!("no result came from {server}"),
             Symptom::HeldUp => format!("the request reached {server} late"),
             Symptom::SlowAnswer => format!("{server} answered late"),
             Symptom::Status(code) => format!("{server} answered with the error {code}"),
@@ -176,7 +181,9 @@ impl Case {
     fn read(log: &Log<'_>, start: Place, exit: Place) -> Option<Case> {
         let has_failed = matches!(log.entry(exit).act, Act::Exited(code) if code != 0 && code != 130);
         let found = if has_failed { Some(find_failure(log, exit)) } else { find_delay(log, start, exit) };
-        found.map(|(symptom, obstacle)| Case { start, exit, has_failed, symptom, obstacle })
+        let (symptom, obstacle) = found?;
+        let case = Case { start, exit, has_failed, symptom, obstacle, server: None };
+        Some(Case { server: case.find_server(log), ..case })
     }
 
     fn list_records(&self, log: &Log<'_>) -> Vec<Place> {
@@ -184,10 +191,11 @@ impl Case {
         (self.start..=self.exit).filter(|place| log.actor(log.entry(*place)) == agent).collect()
     }
 
-    /// The server that its symptom is about.
-    fn find_server(&self, log: &Log<'_>, records: &[Place]) -> Option<u8> {
-        let last_request = records.iter().rfind(|place| matches!(log.entry(**place).act, Act::Request { .. }));
-        let reached = last_request.and_then(|request| read_server(log, *request));
+    fn find_server(&self, log: &Log<'_>) -> Option<u8> {
+        let agent = log.entry(self.start).by;
+        let is_own_request =
+            |place: &Place| matches!(log.entry(*place).act, Act::Request { from, .. } if from == agent);
+        let reached = (self.start..self.exit).rfind(is_own_request).and_then(|request| read_server(log, request));
         let struck = self.obstacle.and_then(|obstacle| read_server(log, obstacle));
         match self.symptom {
             Symptom::NoServer | Symptom::Unexplained => None,
@@ -197,21 +205,23 @@ impl Case {
         }
     }
 
-    /// Why the balancer has chosen a server that had trouble; `None` if the command has not passed a balancer.
-    fn describe_balancer(&self, log: &Log<'_>, server: u8) -> Option<String> {
+    /// Why the balancer has chosen a server that had trouble; `None` if the balancer has had no part in it.
+    fn describe_balancer(&self, log: &Log<'_>) -> Option<String> {
         let is_direct = matches!(&log.entry(self.start).act, Act::Command(_, command) if command.has("server"));
-        if is_direct || log.setup.api_servers < 2 || self.obstacle.is_none() {
-            return None;
-        }
+        let server = self.server.filter(|_| !is_direct && log.setup.api_servers > 1)?;
+        let root = find_root(log, self.obstacle?);
         let name = name_server(log, server);
-        let later = log.landmarks.iter().filter(|place| **place > self.start).map(|place| log.entry(*place));
-        let mut opinions = later.filter(|entry| entry.by == Agent::ApiServer(server));
-        Some(match opinions.find(|entry| matches!(entry.act, Act::Balanced(Backend::Down | Backend::Up))) {
-            Some(entry) if matches!(entry.act, Act::Balanced(Backend::Down)) => {
-                format!("The balancer used {name} until its health checks marked it down at {}", instant(entry.at))
+
+        for &place in log.landmarks.iter().filter(|place| **place > self.start) {
+            let entry = log.entry(place);
+            let is_marked = matches!(entry.act, Act::Balanced(Backend::Down)) && entry.by == Agent::ApiServer(server);
+            if is_marked && find_root(log, place) == root {
+                let at = instant(entry.at);
+                return Some(format!("The balancer used {name} until its health checks marked it down at {at}"));
             }
-            _ => format!("The health checks of the balancer did not mark {name} down afterwards"),
-        })
+        }
+        let is_unnoticed = self.symptom == Symptom::NoConnection;
+        is_unnoticed.then(|| format!("The health checks of the balancer have not marked {name} down"))
     }
 
     /// The command, its waits, its slow and its last answers, and its exit.
@@ -253,7 +263,7 @@ impl Case {
     fn describe_exit(&self, code: i32, server: &str) -> String {
         let exit = format!("exits with code {code}");
         match self.symptom {
-            Symptom::NoAnswer => format!("gets no good answer from {server}, and {exit}"),
+            Symptom::NoAnswer => format!("gets no result from {server}, and {exit}"),
             Symptom::NoServer => format!("loses its connection to the balancer, and {exit}"),
             _ => exit,
         }
@@ -270,7 +280,8 @@ fn find_failure(log: &Log<'_>, exit: Place) -> (Symptom, Option<Place>) {
         Act::FaultBegan(_) | Act::Ended(_) | Act::PortClosed | Act::Member(_) => (Symptom::NoAnswer, Some(last)),
         _ if log.behind.contains_key(&exit) => (Symptom::NoAnswer, Some(last)),
         Act::Wait(wait) if wait.awaited == Awaited::Connection => (Symptom::NoConnection, behind),
-        Act::Reply { code: code @ 400.., .. } => (Symptom::Status(code), behind),
+        Act::Reply { code: code @ 500.., .. } => (Symptom::Status(code), behind),
+        Act::Reply { code: code @ 400.., .. } => (Symptom::Status(code), None),
         _ => (Symptom::Unexplained, None),
     }
 }

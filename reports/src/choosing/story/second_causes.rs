@@ -95,7 +95,7 @@ fn find_second_cause(log: &Log<'_>, place: Place) -> Option<SecondCause> {
                 _ => "Why the pod in the old rules did not answer:".to_owned(),
             }
         }
-        (Act::Reply { code, .. }, _) => format!("Why {component} got the error {code} at {at}:"),
+        (Act::Reply { code: code @ 500.., .. }, _) => format!("Why {component} got the error {code} at {at}:"),
         // The step of a late delivery already names the fault.
         (Act::Wait(wait), Act::FaultBegan(_) | Act::FaultEnded(_)) if wait.awaited == Awaited::Delivery => return None,
         (Act::Wait(wait), _) if wait.awaited == Awaited::Connection => {

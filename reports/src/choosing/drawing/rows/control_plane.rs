@@ -33,14 +33,22 @@ pub(super) fn entries<'a>(choice: &'a Choice<'a>) -> Vec<Entry<'a>> {
     entries
 }
 
-/// The row of the commands that have suffered, and those of the API servers that explain it, as kinds of their own.
+/// Three kinds of rows: the commands that have suffered, the API servers that explain it, and their members of etcd.
 pub(super) fn list_changed(choice: &Choice<'_>) -> Vec<Vec<String>> {
     let Choice { facts, frame, .. } = choice;
     if facts.list_suffering(frame.own).count() < MANY {
         return Vec::new();
     }
-    let unhealthy = facts.components.iter().filter(|component| !component.opinions.is_empty());
-    vec![vec![SUFFERING.to_owned()], unhealthy.map(|server| server.name.clone()).collect()]
+    let mut servers = Vec::new();
+    let mut members = Vec::new();
+    for server in facts.components.iter().filter(|component| !component.opinions.is_empty()) {
+        servers.push(server.name.clone());
+        let is_there = |machine: &&Machine| machine.processes.iter().any(|it| Part::Process(*it) == server.part);
+        let neighbours = facts.machines.iter().filter(is_there).flat_map(|machine| &machine.processes);
+        let member = neighbours.filter(|agent| matches!(agent, Agent::Etcd(_)));
+        members.extend(member.filter_map(|agent| facts.elections.names.get(agent).cloned()));
+    }
+    vec![vec![SUFFERING.to_owned()], servers, members]
 }
 
 /// A bar reaches from the start of its first command to the start of its last.
@@ -119,7 +127,7 @@ fn draw_server(facts: &Facts, agent: Agent, outages: &[&Outage]) -> Vec<Bar> {
         let opinion = opinions.iter().find(|(own, _)| within(period.0, *own)).map(|(_, opinion)| *opinion);
         let outage = outages.iter().find(|outage| within(period.0, outage.period)).map(|outage| name_outage(outage));
         let bar = match (outage.or(opinion.map(|_| "fails")), opinion) {
-            (None, _) => Bar::new(period, Tone::Ready, "serves").labelled("API server serves").labelled("API server"),
+            (None, _) => Bar::new(period, Tone::Ready, "up").labelled("API server: up").labelled("up"),
             (Some(_), Some(Backend::Down)) => {
                 Bar::new(period, Tone::Waiting, "marked down").labelled("API server marked down")
             }

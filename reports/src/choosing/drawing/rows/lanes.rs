@@ -383,6 +383,7 @@ pub(super) fn troubles(component: &Component) -> Vec<Bar> {
             }
             // The bar of the loss of power says so.
             None if bar.tone == Tone::NotReady
+                && bar.line == 0
                 && component
                     .bars
                     .iter()

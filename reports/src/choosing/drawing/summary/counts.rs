@@ -123,6 +123,15 @@ impl Tally {
     }
 }
 
+/// The commands that have failed or were slow, in a run in which an API server has failed a check of the balancer.
+pub(super) fn count_suffering(facts: &Facts, period: Period) -> Option<Statement> {
+    let failed = facts.list_suffering(period).filter(|command| command.failed()).count();
+    let slow = facts.list_suffering(period).filter(|command| command.code == Some(0)).count();
+    let counts = [(failed, "failure"), (slow, "slow command")].into_iter().filter(|(count, _)| *count > 0);
+    let parts = Vec::from_iter(counts.map(|(count, noun)| words::count(count, noun)));
+    (!parts.is_empty()).then(|| state_count("kubectl", parts.join(" and "), None))
+}
+
 /// The workloads that are `explained` are left out.
 pub(super) fn count_incidents(facts: &Facts, period: Period, explained: &BTreeSet<&str>) -> Vec<Statement> {
     let mut tally = Tally { period, counts: BTreeMap::new() };
@@ -136,15 +145,14 @@ pub(super) fn count_incidents(facts: &Facts, period: Period, explained: &BTreeSe
             tally.add(&facts.components[outage.component].name, "exit", reason.to_owned(), [outage.period.0]);
         }
     }
-    for command in facts.commands.iter().filter(|command| command.failed()) {
+    let is_kubectl_counted = count_suffering(facts, period).is_some();
+    for command in facts.commands.iter().filter(|it| it.failed() && !(is_kubectl_counted && it.tool == "kubectl")) {
         let reason = match command.status.filter(|status| *status >= 400) {
             Some(status) => format!("status {status}"),
             None => String::new(),
         };
         tally.add(&command.name(), "failure", reason, [command.end]);
     }
-    let slow = facts.list_suffering(period).filter(|command| command.code == Some(0));
-    tally.add("kubectl", "slow command", String::new(), slow.map(|command| command.start));
 
     let mut statements = Vec::new();
     for (noun, subjects) in tally.counts {

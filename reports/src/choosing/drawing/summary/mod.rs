@@ -38,7 +38,7 @@ pub(super) struct Summary {
     troubles: Vec<Trouble>,
     /// The statements that only repeat a fault of the script.
     faults: Vec<Statement>,
-    /// The statements that count lost requests.
+    /// The statements that count lost requests, or the commands that have suffered.
     losses: Vec<Statement>,
 }
 
@@ -57,6 +57,10 @@ impl Summary {
             summary.losses.extend(requests.iter().filter(|it| matches!(it, Statement::Count { .. })).cloned());
         }
         summary.statements.extend(requests);
+        if let Some(commands) = counts::count_suffering(facts, period) {
+            summary.losses.push(commands.clone());
+            summary.statements.push(commands);
+        }
         // The chain of a lasting trouble says more than the counts of its restarts or refusals.
         let explained = BTreeSet::from_iter(lasting.iter().map(|trouble| trouble.stay.subject.as_str()));
         summary.statements.extend(counts::count_incidents(facts, period, &explained));
