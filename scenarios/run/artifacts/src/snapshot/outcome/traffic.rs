@@ -6,9 +6,10 @@ use std::ops::Range;
 use wavetank_reports::account::{Batches, LossCause, LossReason, Nanos, Service, Traffic, Workload};
 
 use super::losses::{Losses, Occasion, is_of_pod};
+use super::services::LAG;
 use super::settings::Settings;
 use super::spans::Span;
-use super::{Facts, Outcome, SECOND, obstacles, with_remark, workloads};
+use super::{Facts, Filing, Outcome, SECOND, obstacles, with_remark, workloads};
 use crate::snapshot::step::{Fact, Severity};
 use crate::snapshot::times::{Times, Trouble};
 
@@ -97,6 +98,9 @@ impl Outcome<'_> {
             return None;
         }
 
+        // Whether a request gets through in the first moment of an outage is chance.
+        let is_total =
+            served == 0 || self.filing == Filing::ByCause && loses_all(traffic, period.start + LAG..period.end);
         let counted = losses.counts.iter().filter(|((occasion, _), _)| *occasion != Occasion::Start || served == 0);
         let main = counted.max_by_key(|((occasion, reason), count)| (*occasion, !is_of_pod(*reason), **count));
         let main = main.map(|(key, _)| *key);
@@ -105,7 +109,7 @@ impl Outcome<'_> {
         if let Some((occasion, reason)) = main {
             let cause = reason.cause.map(|cause| format!(": {cause}")).unwrap_or_default();
             let sum = format!("{lost} of {} requests are lost ({}){cause}", lost + served, reason.error);
-            fact.text = format!("{}: {}", share(traffic, period, served), words(losses, occasion));
+            fact.text = format!("{}: {}", share(traffic, period, is_total), words(losses, occasion));
             fact.severity = Severity::LostRequests;
             fact.is_outage =
                 matches!(reason.cause, Some(LossCause::Policy | LossCause::ClosedPort(_) | LossCause::ServerError(_)));
@@ -114,7 +118,7 @@ impl Outcome<'_> {
 
         let mut times = Times::default();
         times.set(Trouble::Losing, losses.measure_time(find_interval(traffic)));
-        times.set_share(losses.measure_share(traffic).filter(|_| served > 0));
+        times.set_share(losses.measure_share(traffic).filter(|_| !is_total));
         fact.times = Some(times);
 
         let Some(service) = service else { return Some(fact) };
@@ -205,13 +209,20 @@ fn last_result(batches: &Batches) -> Nanos {
     batches.all().last().map_or(0, |(_, last, _)| *last)
 }
 
-fn share(traffic: &Traffic, period: &Range<Nanos>, served: u64) -> &'static str {
+fn loses_all(traffic: &Traffic, period: Range<Nanos>) -> bool {
+    traffic.served_in(period.clone()).is_some_and(|served| served.at_most == 0)
+        && traffic.lost_in(period).is_some_and(|lost| lost.at_least > 0)
+}
+
+fn share(traffic: &Traffic, period: &Range<Nanos>, is_total: bool) -> &'static str {
     let last_served = traffic.served.as_ref().map_or(0, last_result);
     let is_lasting = traffic.lost_in(last_served + LASTING..period.end).is_some_and(|lost| lost.at_most > 0);
-    match served {
-        0 => "all requests lost",
-        _ if is_lasting => "some requests lost, in the end all",
-        _ => SOME_LOST,
+    if is_total {
+        "all requests lost"
+    } else if is_lasting {
+        "some requests lost, in the end all"
+    } else {
+        SOME_LOST
     }
 }
 

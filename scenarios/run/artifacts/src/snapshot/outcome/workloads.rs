@@ -46,7 +46,10 @@ impl Outcome<'_> {
         let is_settled = is_settled(workload, last);
         let is_looping = obstacles::is_flapping(workload, last);
         let has_rollout = span.has_rollout(workload);
-        let dip = dip(workload, span).filter(|_| !is_looping);
+        // Whether a loop that has been repaired takes one more pod is chance.
+        let was_looping = span.is_by_cause && obstacles::is_flapping(workload, span.period.start.saturating_sub(1));
+        let has_fewest = !is_looping && !was_looping;
+        let dip = dip(workload, span).filter(|_| has_fewest);
 
         let is_first = span.period.start == 0 && !is_system(&workload.subject);
         let has_changed = is_first || has_rollout || before.as_ref() != Some(&state);
@@ -73,7 +76,7 @@ impl Outcome<'_> {
             text.insert_str(0, "rollout complete, ");
         }
         let kept = workload.fewest_available(span.period.clone()).filter(|_| has_rollout && before.is_some());
-        if let Some(fewest) = dip.or(kept).filter(|_| !is_looping) {
+        if let Some(fewest) = dip.or(kept).filter(|_| has_fewest) {
             text += &format!(", fewest {fewest}");
         }
 
