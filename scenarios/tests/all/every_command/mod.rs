@@ -76,14 +76,17 @@ fn every_command_keeps_secrets_and_the_files_of_the_user() {
 
     // A mask that hides everything, or a search that finds nothing, would have passed so far.
     let folder = folder_with(&INPUTS);
-    run(&folder, "run lab.md --format html", MARK).ends(0).says(MARK);
-    let page = folder.bytes("out/lab/run.html");
-    assert!(Layers::of(&page).find(&Needle::of("Own4Literal")).is_some());
-    assert!(Layers::of(&page).find(&Needle::of("terminationGracePeriodSeconds")).is_some());
+    run(&folder, "run lab.md --format transcript,html", MARK).ends(0).says(MARK);
+    let transcript = folder.read("out/lab/transcript.txt");
+    assert!(transcript.contains("--image=nginx:1.27 --env=OWN=Own4Literal"), "{transcript}");
 
-    run(&folder, "sweep saved.rhai --seed 1 --set password=@@SetToSecret --set replicas=3", MARK).ends(0);
+    // The heading of a table is only in the compressed part of the page.
+    let page = folder.read("out/lab/run.html");
+    let heading = "VOLUMEBINDINGMODE";
+    assert!(!page.contains(heading) && Layers::of(page.as_bytes()).find(&Needle::of(heading)).is_some());
+
+    run(&folder, "sweep saved.rhai --seed 1 --set password=@@SetToSecret --set replicas=2,3", MARK).ends(0);
     assert!(folder.read("out/saved-sweep/sweep.txt").contains("replicas=3"));
-    assert!(folder.read("out/lab/transcript.txt").contains("nginx:1.27"));
 }
 
 #[test]
