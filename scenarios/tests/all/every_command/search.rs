@@ -69,7 +69,7 @@ impl Layers {
     }
 }
 
-/// What comes before the first error. The last bytes of a word in base64 are missing, and most words are not compressed.
+/// What comes before the first error: a word in base64 lacks its last bytes, and most words are not compressed.
 fn read_all(mut decoder: impl Read) -> Vec<u8> {
     let mut all = Vec::new();
     let _ = decoder.read_to_end(&mut all);
