@@ -40,6 +40,11 @@ pub(super) enum Dialed {
 }
 
 impl World {
+    /// How often the balancer has made a new connection wait, or has had no server for it.
+    pub fn count_hindered_connections(&self) -> u64 {
+        self.balancer.dial_timers + self.balancer.turned_away
+    }
+
     /// Sends the calls of a dial that has ended, or fails them.
     pub(super) fn finish_dial(&mut self, dialed: Dialed) {
         let (dial, reason) = match dialed {
@@ -101,6 +106,7 @@ impl Router<'_> {
         let timeout = self.setup.flags.balancer.connect_timeout;
         while dial.attempts <= retries {
             let Some(server) = self.balancer.take_turn(dial.last.map(|(server, _)| server)) else {
+                self.balancer.turned_away += 1;
                 return Dialed::NoServerIsUp(dial);
             };
             // A client's messages take its own link to the server, so that has to be whole too.

@@ -60,6 +60,8 @@ pub(super) struct Balancer {
     dials: BTreeMap<u64, Dial>,
     /// Number of those timers so far.
     dial_timers: u64,
+    /// Number of connections that were closed because no server was up.
+    turned_away: u64,
     /// By server. Empty with a single server, which has no balancer.
     checks: Vec<Checks>,
     /// The record with which a server was last marked down.

@@ -9,36 +9,38 @@ use wavetank_engine::world::faults::Struck;
 
 use crate::session::Session;
 
-/// The faults that only a later request from outside can meet.
-pub(super) type Watched = BTreeMap<FaultId, RequestNumbers>;
+/// The faults that only a later request from outside can meet, or a new connection through the balancer.
+pub(super) type Watched = BTreeMap<FaultId, Counts>;
 
-/// The number of the session's next request, at the start of a fault and at its end.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct RequestNumbers {
+pub(super) struct Counts {
+    /// The number of the session's next request at the start of a fault.
     first: u64,
+    /// The same at its end.
     after: Option<u64>,
+    /// The connections that the balancer had hindered before its start.
+    hindered: u64,
 }
 
 /// A fault has begun.
 pub(in crate::session) fn watch_links(session: &mut Session, id: FaultId) {
     let is_of_outside = |part: &Fault| list_ends(part).is_some_and(|ends| ends.contains(&Endpoint::Outside));
-    // With several servers, the balancer and the new connections of kubelets take these links too.
-    let needs_request = session.world.setup().api_servers == 1
-        && session
-            .world
-            .fault_log()
-            .last()
-            .is_some_and(|struck| struck.id == id && struck.parts.iter().all(is_of_outside));
+    let needs_request = session
+        .world
+        .fault_log()
+        .last()
+        .is_some_and(|struck| struck.id == id && struck.parts.iter().all(is_of_outside));
     if needs_request && session.callers.is_unused() && session.processes.values().all(|it| it.exit.is_some()) {
-        session.effects.watched_links.insert(id, RequestNumbers { first: session.next_request, after: None });
+        let hindered = session.world.count_hindered_connections();
+        session.effects.watched_links.insert(id, Counts { first: session.next_request, after: None, hindered });
     }
 }
 
 /// Faults may have ended.
 pub(in crate::session) fn note_mended_links(session: &mut Session) {
-    for (id, numbers) in &mut session.effects.watched_links {
+    for (id, counts) in &mut session.effects.watched_links {
         if session.world.fault_name(*id).is_none() {
-            numbers.after.get_or_insert(session.next_request);
+            counts.after.get_or_insert(session.next_request);
         }
     }
 }
@@ -54,8 +56,10 @@ pub(super) fn name_missed(session: &Session, struck: &Struck) -> Option<(&'stati
         return Some(("connection", explain(struck.parts.first()?)?));
     }
 
-    let numbers = session.effects.watched_links.get(&struck.id)?;
-    let is_idle = numbers.after.unwrap_or(session.next_request) == numbers.first;
+    let counts = session.effects.watched_links.get(&struck.id)?;
+    // The balancer's opinion of a server outlasts the fault, so a connection that suffers later counts too.
+    let is_idle = counts.after.unwrap_or(session.next_request) == counts.first
+        && session.world.count_hindered_connections() == counts.hindered;
     let hint = "run kubectl while it lasts; functions such as `get` and `pods` send no request";
     (is_idle && session.world.api_clients(0).is_none()).then_some(("request", hint))
 }
