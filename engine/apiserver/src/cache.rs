@@ -65,6 +65,8 @@ struct KindCache {
     capacity: usize,
     /// Whether the cache is initialized.
     ready: bool,
+    /// When etcd last cancelled its watch.
+    suspended: Option<Instant>,
     /// The oldest version from which the window is complete.
     window_start: u64,
     watchers: SortedMap<WatcherId, Watcher>,
@@ -260,8 +262,13 @@ impl WatchCache {
         let bytes = cache.bytes;
         let version = cache.version;
         let on_node = std::mem::take(&mut cache.on_node);
-        *cache = KindCache { objects, bytes, on_node, version, ..KindCache::default() };
+        *cache = KindCache { objects, bytes, on_node, version, suspended: Some(now), ..KindCache::default() };
         ended
+    }
+
+    /// When the cache of a kind was last suspended; `None` if it never was.
+    pub fn suspended_at(&self, kind: Kind) -> Option<Instant> {
+        self.of(kind).suspended
     }
 
     /// Number of objects of a kind.

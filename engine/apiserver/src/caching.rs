@@ -3,9 +3,9 @@
 //! The cache of a kind is initialized by a list and updated by a watch. A watch whose connection breaks is resumed;
 //! lists wait until etcd confirms that it has caught up. If etcd cancels the watch (no leader for three seconds, or a
 //! compacted revision), the cache is initialized again: all watches of clients for this kind end, and new ones are
-//! rejected with 429 until then.
+//! rejected with 429 until then. Clients repeat them after Retry-After, and back off only after ten such retries.
 //!
-//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/storage/cacher/{cacher,delegator,ready}.go.
+//! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/storage/cacher/{cacher,delegator,ready,util}.go.
 //! Left out, in the limits as "a list waits for its cache": falling back to etcd when a cache does not catch up within
 //! three seconds.
 
@@ -206,11 +206,25 @@ impl ApiServer {
         self.reply(id, Ok(Answer::List { resource_version, items }), out);
     }
 
+    /// Answers 429 to a watch whose cache is not ready. A first fill is over before any client could repeat its request
+    /// twice, so only the clients of a suspended cache follow Retry-After here.
+    fn reject_watch(&mut self, id: u64, out: &mut Effects) {
+        let mut status = Status::initializing();
+        if let Some(flight) = self.in_flight.get_mut(&id)
+            && let Some(since) = self.cache.suspended_at(flight.request.kind)
+        {
+            flight.retry_after = find_retry_after(out.now().since(since));
+            flight.lacks_cache = true;
+            status.details = Some(Arc::new(serde_json::json!({"retryAfterSeconds": flight.retry_after})));
+        }
+        self.reply(id, Err(status), out);
+    }
+
     pub(super) fn watch(&mut self, id: u64, setup: &Setup, out: &mut Effects) {
         let Some(flight) = self.in_flight.get(&id) else { return };
         let request = &flight.request;
         if !self.cache.ready(request.kind) {
-            return self.reply(id, Err(Status::initializing()), out);
+            return self.reject_watch(id, out);
         }
         if matches!(&request.body, Body::List(options) if options.unread.is_some()) {
             return self.count_watch(id, setup, out);
@@ -331,5 +345,24 @@ impl ApiServer {
         let deliveries = self.spread(kind, Batch { at: out.now(), changes, unread, deliveries }, setup, out);
         let cost = self.fan_out(kind, revision, setup);
         self.deliver_all(deliveries, cost, out);
+    }
+}
+
+/// Retry-After for a cache that has not been ready for this time: e^(0.06 × seconds), from 1 to 30. [s]
+/// Kubernetes: calculateRetryAfterForUnreadyCache.
+fn find_retry_after(downtime: Duration) -> u8 {
+    const GROWTH_PER_SECOND: f64 = 1.061_836_546_545_36;
+    let seconds = (downtime.as_secs_f64() as usize).min(60);
+    std::iter::repeat_n(GROWTH_PER_SECOND, seconds).product::<f64>().min(30.0) as u8
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retry_after_grows_with_the_downtime_of_a_cache() {
+        let seconds = [0, 11, 12, 40, 3_600].map(|downtime| find_retry_after(Duration::from_secs(downtime)));
+        assert_eq!(seconds, [1, 1, 2, 11, 30]);
     }
 }

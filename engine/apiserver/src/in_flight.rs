@@ -53,8 +53,9 @@ pub(super) struct InFlight {
     pub(super) seat: Option<Box<Seat>>,
     /// The work that the cores do for it.
     pub(super) job: Option<JobId>,
-    /// Retry-After, once it has been rejected for lack of seats. [s]
+    /// Retry-After, once it has been rejected for lack of seats or of a cache. [s]
     pub(super) retry_after: u8,
+    pub(super) lacks_cache: bool,
 }
 
 impl InFlight {
@@ -90,6 +91,7 @@ impl InFlight {
             seat: None,
             job: None,
             retry_after: 0,
+            lacks_cache: false,
         })
     }
 

@@ -590,11 +590,12 @@ fn send_reply(flight: InFlight, result: Result<Answer, Status>, out: &mut Effect
         return;
     }
 
-    // client-go repeats a request that got no seats, and its caller never sees the 429.
+    // client-go repeats a request that got a Retry-After, and its caller never sees the 429.
     if flight.retry_after > 0 && flow_control::is_retried(&request) {
         request.options.retries += 1;
         let wait = Duration::from_secs(flight.retry_after.into());
-        out.note(Note::wait(request.agent, (request.kind, request.key.clone()), Awaited::Seat, wait));
+        let awaited = if flight.lacks_cache { Awaited::Watch } else { Awaited::Seat };
+        out.note(Note::wait(request.agent, (request.kind, request.key.clone()), awaited, wait));
         return out.after(wait, Event::Retry(request));
     }
 

@@ -244,3 +244,19 @@ fn a_write_without_a_quorum_times_out_whenever_it_begins() {
         assert!(text.contains("timed out") || text.starts_with("Timeout: "), "after {seconds} s: {text}");
     }
 }
+
+#[test]
+fn informers_follow_retry_after_and_so_are_back_soon_after_the_quorum() {
+    let mut world = cluster(3);
+    supervise(&mut world);
+    // The API server keeps a member that has no leader, so etcd cancels its watches.
+    let used = world.apiservers()[0].member_for_leases().expect("a member");
+    let others = [(used + 1) % 3, (used + 2) % 3].map(Process::Etcd);
+    others.iter().for_each(|member| assert!(world.kill(*member)));
+    run(&mut world, 30);
+    others.iter().for_each(|member| assert!(world.start(*member)));
+    run(&mut world, 25);
+
+    let watchers = world.apiservers()[0].cache().watchers();
+    assert!((0..3).all(|node| watchers.iter().any(|(client, _)| *client == Endpoint::Kubelet(node))), "{watchers:?}");
+}
