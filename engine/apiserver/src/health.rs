@@ -32,10 +32,24 @@ const PROBES: u64 = 1 << 58;
 pub(super) enum Asker {
     /// A client outside the cluster, with the number of its request.
     Client(u64),
+    /// The same, if the client has waited for the start of the process.
+    EarlyClient(u64),
     Kubelet(ProbeKind),
     /// The load balancer, with the number of its check.
     Balancer(u32),
 }
+
+/// The part of a server's life in which a check has reached it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Stage {
+    /// It has begun to serve, and its post-start hooks still run.
+    Starts,
+    Serves,
+    ShutsDown,
+}
+
+/// The post-start hook that ends last.
+const LAST_HOOK: &str = "poststarthook/rbac/bootstrap-roles";
 
 /// A running health check.
 #[derive(Clone, Debug)]
@@ -75,7 +89,7 @@ impl ApiServer {
 
     fn answer_check(&self, asker: Asker, result: Result<Answer, Status>, out: &mut Effects) {
         match asker {
-            Asker::Client(number) => answer(Endpoint::Outside, number, result, out),
+            Asker::Client(number) | Asker::EarlyClient(number) => answer(Endpoint::Outside, number, result, out),
             Asker::Kubelet(which) => {
                 self.tell_kubelet(which, Outcome::Status(result.map_or_else(|status| status.code, |_| 200)), out);
             }
@@ -102,10 +116,18 @@ impl ApiServer {
             return self.answer_check(asker, Err(Status::no_such_path()), out);
         }
         if plain.matches('/').count() > 1 && !plain.contains("/etcd") {
-            return self.answer_check(asker, verdict(&path, &[], self.is_shutting_down()), out);
+            return self.answer_check(asker, verdict(&path, &[], self.stage_for(asker)), out);
         }
         self.checks.push(Checking { asker, path, results: Vec::new(), asked: 0 });
         self.check_next(self.checks.len() - 1, setup, out);
+    }
+
+    fn stage_for(&self, asker: Asker) -> Stage {
+        match asker {
+            Asker::EarlyClient(_) => Stage::Starts,
+            _ if self.is_shutting_down() => Stage::ShutsDown,
+            _ => Stage::Serves,
+        }
     }
 
     fn check_next(&mut self, place: usize, setup: &Setup, out: &mut Effects) {
@@ -116,7 +138,7 @@ impl ApiServer {
             1 if ready => READINESS,
             _ => {
                 let done = self.checks.remove(place);
-                let result = verdict(&done.path, &done.results, self.is_shutting_down());
+                let result = verdict(&done.path, &done.results, self.stage_for(done.asker));
                 return self.answer_check(done.asker, result, out);
             }
         };
@@ -169,7 +191,7 @@ fn paths() -> Vec<String> {
 }
 
 /// The response when the checks of etcd are done.
-fn verdict(path: &str, results: &[bool], is_shutting_down: bool) -> Result<Answer, Status> {
+fn verdict(path: &str, results: &[bool], stage: Stage) -> Result<Answer, Status> {
     let (path, query) = path.split_once('?').unwrap_or((path, ""));
     let (name, single) = path.trim_matches('/').split_once('/').unwrap_or((path.trim_matches('/'), ""));
     let excluded: Vec<String> =
@@ -177,8 +199,10 @@ fn verdict(path: &str, results: &[bool], is_shutting_down: bool) -> Result<Answe
     let is_excluded = |check: &str| single.is_empty() && excluded.iter().any(|one| one == check);
     let etcd = ["etcd", "etcd-readiness"].into_iter().zip(results);
     let mut failed: Vec<&str> = etcd.filter(|(_, good)| !**good).map(|(check, _)| check).collect();
-    if is_shutting_down && name == "readyz" {
-        failed.push("shutdown");
+    match stage {
+        Stage::Starts => failed.push(LAST_HOOK),
+        Stage::ShutsDown if name == "readyz" => failed.push("shutdown"),
+        _ => {}
     }
     let good = failed.iter().all(|check| is_excluded(check) || !single.is_empty() && single != *check);
     if good && (!single.is_empty() || !query.split('&').any(|part| part.starts_with("verbose"))) {
@@ -202,7 +226,11 @@ fn verdict(path: &str, results: &[bool], is_shutting_down: bool) -> Result<Answe
         return Ok(Answer::Json(Arc::new(text.into())));
     }
     if !single.is_empty() {
-        let why = if single == "shutdown" { "process is shutting down" } else { "context deadline exceeded" };
+        let why = match single {
+            "shutdown" => "process is shutting down",
+            LAST_HOOK => "not finished",
+            _ => "context deadline exceeded",
+        };
         text = format!("internal server error: {why}");
     }
     // The body is plain text, which clients turn into a Status.
@@ -276,19 +304,20 @@ mod tests {
     fn a_server_without_etcd_is_neither_alive_nor_ready() {
         let ok = Answer::Json(Arc::new("ok".into()));
         assert!(
-            matches!((verdict("/readyz", &[true, true], false), ok), (Ok(Answer::Json(a)), Answer::Json(b)) if a == b)
+            matches!((verdict("/readyz", &[true, true], Stage::Serves), ok), (Ok(Answer::Json(a)), Answer::Json(b)) if a == b)
         );
-        let Err(status) = verdict("/readyz", &[false, false], false) else { panic!("etcd is down") };
+        let Err(status) = verdict("/readyz", &[false, false], Stage::Serves) else { panic!("etcd is down") };
         let start =
             r#"an error on the server ("[+]ping ok\n[+]log ok\n[-]etcd failed: reason withheld\n[-]etcd-readiness"#;
         assert!(status.message.starts_with(start) && status.message.contains(r"[+]shutdown ok\nreadyz check failed"));
-        let Err(status) = verdict("/livez", &[false], false) else { panic!("etcd is down") };
+        let Err(status) = verdict("/livez", &[false], Stage::Serves) else { panic!("etcd is down") };
         assert!(!status.message.contains("etcd-readiness") && !status.message.contains("shutdown"));
         assert!(
-            verdict("/livez?exclude=etcd", &[false], false).is_ok() && verdict("/livez/etcd", &[false], false).is_err()
+            verdict("/livez?exclude=etcd", &[false], Stage::Serves).is_ok()
+                && verdict("/livez/etcd", &[false], Stage::Serves).is_err()
         );
-        assert!(verdict("/readyz/etcd", &[true, false], false).is_ok());
-        let Ok(Answer::Json(text)) = verdict("/livez?verbose", &[true], false) else { panic!("it is alive") };
+        assert!(verdict("/readyz/etcd", &[true, false], Stage::Serves).is_ok());
+        let Ok(Answer::Json(text)) = verdict("/livez?verbose", &[true], Stage::Serves) else { panic!("it is alive") };
         assert!(text.as_str().is_some_and(|text| text.ends_with("livez check passed\n")));
     }
 }

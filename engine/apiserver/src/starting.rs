@@ -1,5 +1,5 @@
 //! The start of a process, which takes CPU time. It opens its port early and serves late, so clients that connect
-//! meanwhile wait, and are all served at once.
+//! meanwhile wait, and are all served at once. Their health checks fail, because the post-start hooks begin only then.
 //!
 //! Models: kubernetes v1.36.2 staging/src/k8s.io/apiserver/pkg/server/options/serving.go (`ApplyTo` listens),
 //! server/genericapiserver.go (`NonBlockingRunWithContext` serves).
@@ -65,7 +65,10 @@ impl ApiServer {
         starting.is_done = true;
         for (early, cause) in std::mem::take(&mut starting.early) {
             out.because(cause);
-            self.while_starting(early, setup, out);
+            match early {
+                Early::Health { number, path } => self.health(health::Asker::EarlyClient(number), path, setup, out),
+                request => self.while_starting(request, setup, out),
+            }
         }
         self.starting.take_if(|starting| starting.listens_from <= out.now());
     }

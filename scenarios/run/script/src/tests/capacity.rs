@@ -144,7 +144,10 @@ fn clients_wait_for_the_start_of_a_server_which_takes_cpu_time() {
         let time = first_answer("get nodes");
         expect(time > 1.8 && time < 2.0, `after the start: ${time}`);
         api_server(#{ cpu: "500m" });
-        expect(first_answer("get --raw /livez") > 3.6, "half a core takes twice as long");
+        expect(first_answer("get --raw /version") > 3.6, "half a core takes twice as long");
+        crash("kube-apiserver"); restart("kube-apiserver");
+        expect(kubectl("get --raw /livez").stderr.contains("[-]poststarthook"), "a check that has waited fails");
+        expect(kubectl("get --raw /livez").code == 0, "the next one passes");
         crash("kube-apiserver"); restart("kube-apiserver");
         let writes = load(#{ at_once: 1 }); run_for("1s");
         crash("kube-apiserver"); run_for("50ms");
