@@ -432,15 +432,21 @@ impl World {
         let calm =
             self.network.between_etcd_whole() && self.etcd.iter().all(Member::running) && !self.some_member_hangs();
 
+        let process = Process::Etcd(member);
+        let may_exit = !matches!(event, EtcdEvent::Killed | EtcdEvent::Stopped) && self.is_running(process);
         let mut out = self.out_of(Endpoint::Etcd(member), self.now, cause);
         if let Some(state) = self.etcd.get_mut(usize::from(member)) {
             // etcd knows nothing of `Event`, so its effects are translated.
             let mut effects = EtcdEffects { member, members, calm, out: &mut out };
-            let setup = self.own_setups.of(Process::Etcd(member), &self.setup);
+            let setup = self.own_setups.of(process, &self.setup);
             state.set_flags(setup.flags.compaction, setup.flags.max_learners);
             state.handle(event, setup.seed, &setup.profile.etcd, &mut effects);
         }
         self.apply(Endpoint::Etcd(member), out);
+        // A member that was removed exits without any fault, so nothing else wakes the checks of its API server.
+        if may_exit && !self.is_running(process) {
+            self.because(cause, |world| world.disturb_process(process));
+        }
 
         if self.entrances.is_some() {
             self.show_writes_to_entrances(cause);

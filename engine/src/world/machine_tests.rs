@@ -198,6 +198,17 @@ fn a_member_that_replaces_another_serves_the_server_of_its_machine_and_fails_wit
 }
 
 #[test]
+fn the_checks_of_a_server_wake_when_its_member_is_removed() {
+    let mut world = machines();
+    let node = find_follower(&world);
+    let id = world.etcd()[0].store().members().id(node);
+    ask_etcd(&mut world, (node + 1) % 3, etcd::Request::MemberRemove(id));
+    run(&mut world, 15);
+    let mut notes = world.trace().records().iter().map(|record| &record.note);
+    assert!(notes.any(|note| note.by == Agent::ApiServer(node) && matches!(note.what, What::Balanced { .. })));
+}
+
+#[test]
 fn a_kubelet_corrects_its_node_within_ten_seconds() {
     let mut world = cluster(|_| {});
     mark_first_node(&mut world);
