@@ -231,3 +231,13 @@ fn what_cannot_be_drawn_is_named() {
         .ends(2)
         .prints_error("nothing but leases");
 }
+
+#[test]
+fn an_api_server_is_down_from_the_closing_of_its_port() {
+    let folder = run(
+        "closed-port",
+        r#"cluster(#{ like: "kubeadm", nodes: 1 }); mark("end"); terminate("kube-apiserver"); run_for("5s");"#,
+    );
+    let (_, last) = frames(&folder, "--from end").pop().unwrap();
+    assert_eq!(count(&last, "down"), 1, "it still serves its watches, and so has not ended");
+}

@@ -17,8 +17,10 @@ const CLEAR: i32 = 40;
 pub(super) fn draw(pen: &mut Pen<'_>, frame: &Frame<'_>) {
     let (layout, Some(step)) = (&frame.stage.layout, frame.step) else { return };
     let Some((from, to)) = step.route() else {
-        let rect =
-            step.agent().filter(|_| !matches!(step.act, Act::Ends(..))).and_then(|agent| layout.rect(Place::of(agent)));
+        let rect = step
+            .agent()
+            .filter(|_| !matches!(step.act, Act::ClosesPort(_) | Act::Ends(..)))
+            .and_then(|agent| layout.rect(Place::of(agent)));
         return rect.into_iter().for_each(|rect| pen.glow(rect));
     };
     let Some(curve) = layout.route(from, to) else { return };

@@ -66,7 +66,7 @@ impl Processes {
     fn is_part_of_fault(&self, part: &Step, fault: &Step) -> bool {
         match (&fault.act, &part.act) {
             (Act::Fault { name, is_over: true }, Act::Starts(process))
-            | (Act::Fault { name, is_over: false }, Act::Ends(process, _)) => {
+            | (Act::Fault { name, is_over: false }, Act::ClosesPort(process) | Act::Ends(process, _)) => {
                 part.at == fault.at && self.hits.get(name).is_some_and(|hits| hits.contains(process))
             }
             _ => false,
@@ -107,6 +107,7 @@ impl Processes {
                 let is_elected = matches!(process, Process::ControllerManager(_) | Process::Scheduler(_));
                 becomes(Act::Starts(process), process, if is_elected { Role::Standby } else { Role::Running })
             }
+            (What::PortClosed, Some(process)) => becomes(Act::ClosesPort(process), process, Role::Down),
             (What::Ended { how }, Some(process)) => becomes(Act::Ends(process, *how), process, Role::Down),
             (What::Leading, Some(process)) => becomes(Act::Leads(process), process, Role::Running),
             _ => None,

@@ -92,6 +92,8 @@ pub(super) enum Act {
         is_over: bool,
     },
     Starts(Process),
+    /// An API server accepts no more requests, up to a minute before it ends.
+    ClosesPort(Process),
     Ends(Process, Ending),
     Leads(Process),
     Etcd(u8, EtcdNote),
@@ -152,7 +154,9 @@ impl Step {
             Act::Scaling(_) => Agent::HorizontalPodAutoscaler,
             Act::Pod { node, .. } => Agent::Kubelet(*node),
             Act::Webhook(_) => Agent::ApiServer(0),
-            Act::Starts(process) | Act::Ends(process, _) | Act::Leads(process) => process.agent(),
+            Act::Starts(process) | Act::ClosesPort(process) | Act::Ends(process, _) | Act::Leads(process) => {
+                process.agent()
+            }
             Act::Etcd(member, _) => Agent::Etcd(*member),
             Act::Write { .. } | Act::Traffic(_) | Act::Fault { .. } | Act::Folded(_) => return None,
         })

@@ -97,6 +97,7 @@ pub(super) fn sentence(step: &Step, roster: &Roster) -> String {
         Act::Fault { name, is_over: true } => format!("the fault is over: {}", quoted(name)),
         Act::Fault { name, .. } => fault(name, step),
         Act::Starts(process) => format!("{} starts", name(process.agent())),
+        Act::ClosesPort(process) => format!("{} closes its port, and accepts no more requests", name(process.agent())),
         Act::Ends(process, how) => format!("{} {}", name(process.agent()), ending(*process, *how)),
         Act::Leads(process) => format!("{} gets the leader's lease and begins to work", name(process.agent())),
         Act::Etcd(member, note) => format!("etcd-{member} {}", etcd(*member, *note)),
