@@ -172,3 +172,21 @@ fn long_input_is_whole_only_in_the_transcript() {
     assert!(!run.stdout.contains("key99"));
     assert!(folder.read("out/x/transcript.txt").contains("key99"));
 }
+
+#[test]
+fn the_outage_of_a_member_of_etcd_ends_when_its_successor_starts() {
+    let folder = Folder::new("summary-replaced-member");
+    folder.write(
+        "a.rhai",
+        r#"cluster(#{ like: "kubeadm", etcd: 3, nodes: 1 });
+        let member = etcdctl("member list").stdout.split("\n").find(|it| it.contains("control-plane-2")).split(", ");
+        etcdctl(`member remove ${member[0]}`); run_for("20s");
+        etcdctl(`member add control-plane-2 --peer-urls=${member[3]}`); etcd_join("control-plane-2", member[3]);
+        run_for("40s");
+        expect(etcdctl("endpoint health --endpoints=https://172.18.0.5:2379").code != 0, "no member is on the worker");"#,
+    );
+    let printed = folder.run("run a.rhai").ends(0).stdout;
+    assert!(printed.contains("etcd-1: down for 20 s"), "{printed}");
+    let explained = folder.run("why etcd-1 --run out/a").ends(0).stdout;
+    assert!(!explained.contains("so far"), "{explained}");
+}

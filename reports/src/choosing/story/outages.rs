@@ -224,6 +224,14 @@ fn find_first_leader(log: &Log<'_>) -> Option<Agent> {
     (0..log.setup.etcd_members).map(Agent::Etcd).find(|member| agent_name(log.setup, *member) == name)
 }
 
+/// The member of etcd whose successor starts with an entry.
+fn find_replaced_member(log: &Log<'_>, place: Place) -> Option<Agent> {
+    let entry = log.entry(place);
+    let (Act::Member(EtcdNote::Started), Agent::Etcd(started)) = (&entry.act, entry.by) else { return None };
+    let (member, _) = log.run?.account().replaced_members.iter().find(|(_, successor)| *successor == started)?;
+    Some(Agent::Etcd(*member))
+}
+
 struct Reader<'a> {
     log: &'a Log<'a>,
     component: &'a Component,
@@ -238,6 +246,9 @@ impl Reader<'_> {
     fn take(&mut self, place: Place) {
         let log = self.log;
         let component = self.component;
+        if let Some(member) = find_replaced_member(log, place) {
+            self.end(ComponentState::Down, &agent_name(log.setup, member), place);
+        }
         match &log.entry(place).act {
             Act::FaultBegan(fault) if component.is_disturbed_by(fault, log.setup) => {
                 self.open.insert((ComponentState::Disturbed, fault.label.to_string()), self.episodes.len());

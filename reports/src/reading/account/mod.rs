@@ -61,6 +61,9 @@ pub struct Account {
     /// The node of each API server, if there are several on nodes. The member of etcd with that number is there too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub server_nodes: Vec<String>,
+    /// Each member of etcd whose place on a node another has taken, with that successor.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replaced_members: Vec<(u8, u8)>,
     /// The leader of `etcd`, and the holder of each Lease in `kube-system`; `None` while there is none.
     pub leaders: BTreeMap<String, Steps<Option<String>>>,
     pub faults: Vec<Fault>,

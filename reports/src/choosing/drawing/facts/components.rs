@@ -119,6 +119,7 @@ struct Node {
 pub(super) struct Reader {
     processes: BTreeMap<Agent, Process>,
     nodes: BTreeMap<String, Node>,
+    first_starts: BTreeMap<Agent, u64>,
 }
 
 /// Begins or ends the last of some periods.
@@ -159,7 +160,17 @@ impl Reader {
         }
     }
 
+    /// A member that was replaced never starts again. Its outage is over when its successor runs.
+    fn end_outage_by_successor(&mut self, member: Agent, successor: Agent) {
+        let Some(&at) = self.first_starts.get(&successor) else { return };
+        let last = self.processes.get_mut(&member).and_then(|process| process.down.last_mut());
+        if let Some((period, _)) = last.filter(|last| last.0.0 <= at && last.0.1 == OPEN) {
+            period.1 = at;
+        }
+    }
+
     fn started(&mut self, agent: Agent, at: u64) {
+        self.first_starts.entry(agent).or_insert(at);
         let last = self.processes.get_mut(&agent).and_then(|process| process.down.last_mut());
         if let Some((period, _)) = last.filter(|last| last.0.1 == OPEN) {
             period.1 = at;
@@ -168,6 +179,10 @@ impl Reader {
 
     /// A trace that is not `full` does not say when a process got its lease.
     pub fn finish(mut self, setup: &Setup, account: &Account, end: u64, full: bool) -> (Vec<Component>, Vec<Outage>) {
+        for (member, successor) in &account.replaced_members {
+            self.end_outage_by_successor(Agent::Etcd(*member), Agent::Etcd(*successor));
+        }
+
         let mut all = Assembly { setup, end, components: Vec::new(), places: BTreeMap::new(), outages: Vec::new() };
         let is_recorded =
             |agent: &Agent| self.processes.get(agent).is_some_and(|it| !it.down.is_empty() || !it.leads.is_empty());

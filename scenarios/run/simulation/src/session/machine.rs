@@ -10,6 +10,7 @@ use wavetank_engine::World;
 use wavetank_engine::etcd::{Formation, Image, Member, MemberInfo, RestoreOptions};
 use wavetank_engine::event::EtcdValue;
 use wavetank_engine::kernel::Duration;
+use wavetank_engine::process::Process;
 
 use super::etcd_terms::{hash_kv, signed};
 
@@ -312,15 +313,29 @@ pub(super) fn listener(endpoint: &str, world: &World) -> Option<u8> {
     // first node.
     let (secure, place) = address(endpoint);
     let here = place == "127.0.0.1:2379" && (world.setup().like.is_some() || secure && !world.setup().only_etcd);
-    let on_node = |member: &Member<EtcdValue>| format!("{}:2379", world.setup().node_ip(member.number().into()));
+    let is_at_node = |member: &Member<EtcdValue>| {
+        let node = world.setup().machine_of(Process::Etcd(member.number()));
+        node.is_some_and(|node| place == format!("{}:2379", world.setup().node_ip(node)))
+    };
     let at = |member: &&Member<EtcdValue>| match here {
         true => member.number() == world.setup().member_on(0).unwrap_or(0),
-        false if world.setup().like.is_some() && secure && place == on_node(member) => true,
+        false if secure && is_at_node(member) => true,
         false => listens(member.client_urls(), endpoint),
     };
     let at: Vec<&Member<EtcdValue>> = members.filter(at).collect();
     let running = at.iter().find(|member| member.running());
     running.or(at.first()).map(|member| member.number())
+}
+
+/// Each member whose place on a node another has taken, with that successor.
+pub(super) fn list_replaced_members(world: &World) -> Vec<(u8, u8)> {
+    let members = world.etcd();
+    let mut replaced = Vec::new();
+    for (place, member) in members.iter().enumerate().filter(|_| world.setup().like.is_some()) {
+        let successor = members[place + 1..].iter().find(|later| later.client_urls() == member.client_urls());
+        replaced.extend(successor.map(|successor| (member.number(), successor.number())));
+    }
+    replaced
 }
 
 fn listens(urls: &str, endpoint: &str) -> bool {

@@ -112,6 +112,7 @@ impl Session {
         if setup.like.is_some() && setup.api_servers > 1 {
             account.server_nodes = (0..setup.api_servers).map(|n| setup.control_plane_host(n).to_string()).collect();
         }
+        account.replaced_members = super::machine::list_replaced_members(&self.world);
         let prices = &self.world.setup().prices;
         account.allocation = self.observer.meter.summarize(account.end, prices, self.batch.count_jobs_to_arrive());
 

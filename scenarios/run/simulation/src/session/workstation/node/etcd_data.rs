@@ -79,7 +79,8 @@ impl Hosts<'_> {
     pub(in crate::session) fn swap_etcd_data(&mut self) {
         let mut due = Vec::new();
         for (node, machine) in &mut self.station.nodes.opened {
-            let is_stopped = |_: &mut Next| !self.world.is_running(Process::Etcd(*node as u8));
+            let member = self.world.setup().member_on(*node);
+            let is_stopped = |_: &mut Next| member.is_none_or(|member| !self.world.is_running(Process::Etcd(member)));
             due.extend(machine.etcd.next.take_if(is_stopped).map(|next| (*node, next)));
         }
         for (node, next) in due {
@@ -91,9 +92,8 @@ impl Hosts<'_> {
                     }
                 }),
             };
-            let name = name.filter(|name| self.etcd_files.member_in(name) == Some(node as u8));
             let before = self.revision_on(node);
-            match name.filter(|name| self.etcd_files.install(name, self.world).is_ok()) {
+            match name.filter(|name| self.install_on(node, name)) {
                 Some(name) => self.node_machine_mut(node).into_iter().for_each(|it| it.etcd.current.clone_from(&name)),
                 None => self.report_settings(
                     "etcd",
@@ -107,8 +107,18 @@ impl Hosts<'_> {
         }
     }
 
+    /// Returns whether the node's member now has this data. Restored data is that of the node's first member, which
+    /// takes its place back from a later one.
+    fn install_on(&mut self, node: u32, name: &str) -> bool {
+        let Some(member) = self.etcd_files.member_in(name) else { return false };
+        let is_on_node = |hosts: &Self| hosts.world.setup().member_on(node) == Some(member);
+        let fits = is_on_node(self) || u32::from(member) == node;
+        fits && self.etcd_files.install(name, self.world).is_ok() && is_on_node(self)
+    }
+
     fn revision_on(&self, node: u32) -> u64 {
-        self.world.etcd().get(node as usize).map_or(0, |member| member.store().revision())
+        let member = self.world.setup().member_on(node).and_then(|member| self.world.etcd().get(usize::from(member)));
+        member.map_or(0, |member| member.store().revision())
     }
 
     /// Caches wait for revisions above theirs, so they would keep the objects from before the restore.
