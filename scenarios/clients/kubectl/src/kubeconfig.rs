@@ -1,6 +1,6 @@
 //! Kubeconfig files: clusters, users and contexts.
 //!
-//! The simulated cluster is reached under any server address; that of a control plane node leads to its own server.
+//! The simulated cluster is reached under any server address but a node's, which leads only to that node's server.
 //! `minikube`, `docker-desktop`, `kind-…` and other names of local clusters stand for the cluster as well, so that
 //! commands written for such a cluster work here.
 

@@ -96,7 +96,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         signatures: &["curl(command)"],
         summary: "Sends an HTTP request to a local port that `kubectl port-forward` forwards, or to an etcd member. \
             The request takes no virtual time. You can pipe the output through text tools, as with `etcdctl`. Returns \
-            `#{ code, stdout, stderr }`. For other addresses and options, run `curl` with [`shell`](#shell).\n\n\
+            `#{ code, stdout, stderr }`. A request to any other machine is sent as by [`shell`](#shell), which also \
+            has more options.\n\n\
             An etcd member serves `/health`, `/livez`, `/readyz`, `/version` and `/metrics`. The metrics are in the \
             Prometheus text format and have the same names as in a real etcd. The first member also serves its metrics \
             on port 2381, as it does with kubeadm.",
@@ -286,7 +287,10 @@ fn curl(call: &Call<'_>) -> Fallible<Dynamic> {
         .ok_or_else(|| Problem::new("`curl` needs an address").hint("write curl(\"http://127.0.0.1:2379/metrics\")"))?;
     let shown = text.trim().strip_prefix("curl ").unwrap_or(text.trim()).to_owned();
     let mut host = borrow(call.host);
-    host.session()?;
+    if is_for_shell(host.session()?, &url) {
+        drop(host);
+        return super::terminal::run(call, &format!("curl {shown}"), None);
+    }
     host.say(Kind::Command, &format!("$ curl {shown}"))?;
     host.begin_command(&format!("curl {shown}"), None, call.stores_output);
     let mut exit = answer(host.session()?, &url);
@@ -300,11 +304,24 @@ fn curl(call: &Call<'_>) -> Fallible<Dynamic> {
     Ok(attach(id, answer))
 }
 
+/// The scheme, the machine, the port and the path.
+fn split_url(url: &str) -> [&str; 4] {
+    let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
+    let (address, path) = rest.split_once('/').unwrap_or((rest, ""));
+    let (machine, port) = address.split_once(':').unwrap_or((address, if scheme == "https" { "443" } else { "80" }));
+    [scheme, machine, port, path]
+}
+
+/// Whether an address is neither local nor a member's, so that only the terminal's network knows what is there.
+fn is_for_shell(session: &simulation::session::Session, url: &str) -> bool {
+    let [scheme, machine, port, _] = split_url(url);
+    !matches!(machine, "127.0.0.1" | "localhost")
+        && session.etcd_listener(&format!("{scheme}://{machine}:{port}")).is_none()
+}
+
 /// A member's answer over HTTP.
 fn answer(session: &mut simulation::session::Session, url: &str) -> Exit {
-    let (scheme, rest) = url.split_once("://").unwrap_or(("http", url));
-    let (address, path) = rest.split_once('/').map_or((rest, ""), |(address, path)| (address, path));
-    let (machine, port) = address.split_once(':').unwrap_or((address, if scheme == "https" { "443" } else { "80" }));
+    let [scheme, machine, port, path] = split_url(url);
     // With kubeadm, members serve their metrics there as well.
     if let ("127.0.0.1" | "localhost", Ok(port)) = (machine, port.parse())
         && let Some(exit) = session.request_local(port, &format!("/{path}"))
@@ -312,7 +329,11 @@ fn answer(session: &mut simulation::session::Session, url: &str) -> Exit {
         return exit;
     }
     let metrics_port = port == "2381" && matches!(machine, "127.0.0.1" | "localhost");
-    let member = if metrics_port { Some(0) } else { session.etcd_listener(&format!("{scheme}://{machine}:{port}")) };
+    let member = if metrics_port {
+        Some(session.world().setup().member_on(0).unwrap_or(0))
+    } else {
+        session.etcd_listener(&format!("{scheme}://{machine}:{port}"))
+    };
     let Some(reply) = member.and_then(|member| session.ask_etcd(member, path)) else {
         let stderr =
             format!("curl: (7) Failed to connect to {machine} port {port} after 0 ms: Could not connect to server\n");

@@ -97,6 +97,7 @@ fn a_fault_of_links_that_carry_nothing_is_reported() {
     for (cluster, fault, missed) in [
         (ONE, r#"partition("outside", "worker-1")"#, "met no connection"),
         (ONE, r#"partition("outside", "control-plane")"#, "met no request"),
+        (THREE, r#"partition("outside", "control-plane-2")"#, "met no request"),
         (THREE, r#"partition("kube-apiserver-0", "etcd-1")"#, "met no connection"),
         (THREE, r#"slow_link("kube-scheduler-0", "kube-apiserver-1", "1s")"#, "met no connection"),
     ] {
@@ -121,6 +122,20 @@ fn the_address_or_name_of_a_node_leads_to_its_own_server() {
         expect(kubectl("get --raw /readyz -s https://control-plane:6443").stdout == "ok", "runs");
         expect(shell(`curl -sk https://${lost}:6443/readyz`).code == 7, "curl");
         expect(shell("ssh control-plane-2 curl -sk https://localhost:6443/readyz").code == 7, "curl on the node");"#,
+    );
+}
+
+#[test]
+fn a_node_refuses_a_port_at_which_no_api_server_listens() {
+    holds(
+        THREE,
+        r#"for address in ["172.18.0.5:6443", "worker-1:6443", "172.18.0.3:9999"] {
+            for verb in ["get nodes", "get --raw /readyz"] {
+                expect(kubectl(`${verb} -s https://${address}`).stderr.contains(`${address} was refused`), address);
+            }
+        }
+        expect(curl("-sk https://172.18.0.5:6443/readyz").code == 7, "a worker");
+        expect(curl("-sk https://172.18.0.3:6443/readyz").stdout == "ok", "a control plane node");"#,
     );
 }
 

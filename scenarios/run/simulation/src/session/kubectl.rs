@@ -299,6 +299,13 @@ impl Kubectl {
                     asked.timer = Some(now + Duration::from_nanos(left));
                 }
             }
+            Some(Call::Api(call)) if translate::names_closed_port(&call, world.setup()) => {
+                if call.verb == ApiVerb::Watch {
+                    self.streams.push(0);
+                }
+                self.answer(Answer::ConnectionRefused { at: unix });
+                asked.at_once = true;
+            }
             Some(Call::Api(call)) => {
                 let number = *next;
                 if call.raw.is_some() {

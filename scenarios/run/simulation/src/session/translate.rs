@@ -127,6 +127,16 @@ pub(super) fn find_server(call: &ApiCall, setup: &Setup) -> Option<u8> {
     setup.server_at(named.or_else(|| host.parse().ok())?)
 }
 
+/// Whether a call names a node that has no API server, or another port than its server's.
+pub(super) fn names_closed_port(call: &ApiCall, setup: &Setup) -> bool {
+    let (Some(like), Some(address)) = (setup.like, call.server.as_deref()) else { return false };
+    let (host, port) = address.split_once(':').unwrap_or((address, ""));
+    let mut nodes = (0..).zip(&setup.nodes);
+    let is_node = nodes.any(|(number, node)| *node.name == *host || host.parse() == Ok(setup.node_ip(number)));
+    let is_other_port = port.parse::<u16>().is_ok_and(|port| port != like.api_port());
+    is_node && (is_other_port || find_server(call, setup).is_none())
+}
+
 /// The kind of a request's objects; `kinds` are those beside the built-in ones.
 pub(super) fn kind(call: &ApiCall, kinds: &[Kind]) -> Option<Kind> {
     let defined = kinds.iter().find(|kind| kind.plural() == call.resource && kind.group() == call.group);
