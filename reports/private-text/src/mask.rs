@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD, Engine};
@@ -35,6 +35,8 @@ const SHORTEST_PART: usize = 8;
 const LONG_WORD: usize = 12;
 /// How often a text may have been escaped, as JSON within JSON within HTML is.
 const LAYERS: usize = 3;
+/// The lengths of a line of wrapped base64, as `base64`, `openssl` and `ssh-keygen` print it. [bytes]
+const WRAPPED: RangeInclusive<usize> = 64..=76;
 /// No label that ends with an ellipsis is longer. [bytes]
 const LONGEST_LABEL: usize = 256;
 
@@ -258,6 +260,7 @@ impl Patterns {
 
     fn find_in_text(&self, text: &[u8]) -> Vec<Range<usize>> {
         let mut found = [self.distinctive.locate(text), self.weak.locate(text), self.find_shortened(text)].concat();
+        found.iter_mut().for_each(|place| widen_to_wrapped_line(text, place));
         if self.short.contains(text.trim_ascii()) {
             let start = text.len() - text.trim_ascii_start().len();
             found.push(start..text.trim_ascii_end().len());
@@ -321,6 +324,19 @@ fn looks_random(piece: &[u8]) -> bool {
     let capitals = piece.iter().filter(|byte| byte.is_ascii_uppercase()).count();
     let has_mix = piece.iter().any(u8::is_ascii_digit) || capitals > 2 && piece.iter().any(u8::is_ascii_lowercase);
     has_mix && is_distinctive(piece) && BTreeSet::from_iter(piece).len() > PIECE / 2
+}
+
+/// The ends of such a line cut through the pieces that are searched for, and would show parts of a key.
+fn widen_to_wrapped_line(text: &[u8], place: &mut Range<usize>) {
+    let is_base64 = |byte: &&u8| byte.is_ascii_alphanumeric() || b"+/=".contains(byte);
+    let before = text[..place.start].iter().rev().take(*WRAPPED.end()).take_while(is_base64).count();
+    let after = text[place.end..].iter().take(*WRAPPED.end()).take_while(is_base64).count();
+    let line = place.start - before..place.end + after;
+    let is_line = text[..line.start].last().is_none_or(u8::is_ascii_whitespace)
+        && text.get(line.end).is_none_or(u8::is_ascii_whitespace);
+    if is_line && WRAPPED.contains(&line.len()) {
+        *place = line;
+    }
 }
 
 /// Whether no letter or digit is next to a part of a text.

@@ -122,6 +122,10 @@ impl Origins {
         for text in self.published.iter().chain(&self.ordinary) {
             patterns.remove_those_in(text);
         }
+        // In a Secret, a tracked certificate begins like its private key.
+        for text in &self.published {
+            patterns.remove_those_in(&BASE64_STANDARD.encode(text));
+        }
         for text in &private {
             patterns.add_whole(text);
         }

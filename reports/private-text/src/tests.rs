@@ -1,9 +1,10 @@
 //! What is private, and where a mask finds it.
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{Mask, Origins};
+use crate::{Mask, Origins, is_like_password};
 
 fn make_mask(secrets: &[&str]) -> Mask {
     let mut origins = Origins::new();
@@ -139,4 +140,31 @@ fn a_variant_that_is_spelled_like_a_value_stays() {
     let mask = Mask::union([&make_mask(&["CrashLoop"]), &Mask::NONE, &make_mask(&["Tulip7Harbour"])]);
     let data = mask.hide_in_data((State::CrashLoop, "Tulip7Harbour".to_owned()));
     assert_eq!(data, (State::CrashLoop, "(hidden)".to_owned()));
+}
+
+#[test]
+fn a_key_in_wrapped_base64_is_hidden_and_its_published_certificate_is_not() {
+    let body = BASE64_STANDARD.encode(Vec::from_iter((0..=255_u8).map(|byte| byte.wrapping_mul(167))));
+    let key = format!("-----BEGIN PRIVATE KEY-----\n{body}\n");
+    let certificate = "-----BEGIN CERTIFICATE-----\nMIIC/zCCAeegAwIBAgIU\n";
+    let mut origins = Origins::new();
+    origins.add_secret(key.as_bytes());
+    origins.add_published(certificate);
+    let mask = origins.make_mask();
+
+    for line in BASE64_STANDARD.encode(&key).as_bytes().as_chunks::<76>().0 {
+        assert_eq!(mask.hide(str::from_utf8(line).unwrap()), "(hidden)");
+    }
+    let encoded = BASE64_STANDARD.encode(certificate);
+    assert_eq!(mask.hide(&encoded), encoded);
+}
+
+#[test]
+fn names_of_files_machines_and_policies_are_not_like_passwords() {
+    for text in ["Tulip7Harbour", "db://app:Summer2026@db", "9f86d081884c7d659a2f"] {
+        assert!(is_like_password(text), "{text}");
+    }
+    for text in ["workload12.csv", "m5.12xlarge", "Standard_D4s_v3", "LeastAllocated", "nginx:1.27", "eu-west-1a"] {
+        assert!(!is_like_password(text), "{text}");
+    }
 }

@@ -139,3 +139,72 @@ fn why_proves_a_cause_without_naming_a_setting() {
     let answer = folder.run("why traffic/web --run x").ends(0).says("Cause: hang(").says("--from-literal=a=(hidden)");
     assert!(!answer.stdout.contains(PASSWORD));
 }
+
+/// Fails if a file in `out` has the text, apart from the recipe of a run.
+fn assert_not_written(folder: &Folder, text: &str) {
+    let mut files = folder.files();
+    files.retain(|name| name.starts_with("out/") && !name.ends_with("wavetank-run.json"));
+    assert!(!files.is_empty());
+    files.retain(|name| String::from_utf8_lossy(&folder.bytes(name)).contains(text));
+    assert!(files.is_empty(), "{files:?}");
+}
+
+#[test]
+fn only_the_terminal_has_the_values_of_a_failed_expectation_in_a_run_with_private_text() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", r#"cluster(); expect(setting("word", "none").sub_string(0, 10) == "x", "it is x");"#);
+    folder.run(&format!("run t.rhai --set word={PASSWORD} --format transcript,html")).ends(1).says(&PASSWORD[..10]);
+    assert_not_written(&folder, &PASSWORD[..10]);
+    assert!(folder.read("out/t/transcript.txt").contains("✗ it is x (hidden)   t.rhai:1"));
+
+    folder.run("run t.rhai --format transcript").ends(1);
+    assert!(folder.read("out/t/transcript.txt").contains(r#""none" == "x""#));
+}
+
+#[test]
+fn a_module_is_private_only_if_git_ignores_it() {
+    let folder = Folder::outside_of_repositories();
+    git(&folder, "init -q");
+    folder.write(".gitignore", "login.rhai\n");
+    folder.write("login.rhai", &format!("export const WORD = \"{PASSWORD}\";\n"));
+    folder.write("shared.rhai", &format!("export const WORD = \"{OTHER}\";\n"));
+    let script = r#"import "login" as login; import "shared" as shared; cluster();
+        kubectl(`create secret generic db --from-literal=a=${login::WORD} --from-literal=b=${shared::WORD}`);"#;
+    folder.write("t.rhai", script);
+    folder.run("run t.rhai --format transcript").ends(0);
+    assert_not_written(&folder, PASSWORD);
+    assert!(folder.read("out/t/transcript.txt").contains(OTHER));
+}
+
+#[test]
+fn a_sweep_hides_varied_passwords_that_reach_no_secret() {
+    let folder = Folder::outside_of_repositories();
+    folder.write("t.rhai", r#"cluster(); measure("length", setting("word", "").len() + setting("load", "").len());"#);
+    folder.run(&format!("sweep t.rhai --seed 1 --set word={PASSWORD},{OTHER} --set load=day1.csv,day2.csv")).ends(0);
+    assert_not_written(&folder, PASSWORD);
+    assert!(folder.read("out/t-sweep/sweep.txt").contains("load=day2.csv"));
+}
+
+#[test]
+fn check_hides_a_variable_of_flux_from_an_ignored_config_map() {
+    let folder = Folder::outside_of_repositories();
+    git(&folder, "init -q");
+    folder.write(".gitignore", "variables.yaml\n");
+    let variables = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: own, namespace: flux-system}\n";
+    folder.write("cluster/variables.yaml", &format!("{variables}data: {{TOKEN: {PASSWORD}}}\n"));
+    folder.write(
+        "cluster/app.yaml",
+        "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n\
+         metadata: {name: app, namespace: flux-system}\n\
+         spec: {path: ./app, targetNamespace: default, sourceRef: {kind: GitRepository, name: flux-system},\n  \
+         postBuild: {substituteFrom: [{kind: ConfigMap, name: own}]}}\n",
+    );
+    folder.write(
+        "app/api.yaml",
+        "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: api}\n\
+         spec: {selector: {matchLabels: {app: api}}, template: {metadata: {labels: {app: api}}, spec: {containers:\n  \
+         [{name: api, image: 'busybox:1.37', command: [sh, -c, 'echo refused ${TOKEN}; exit 1']}]}}}\n",
+    );
+    folder.run("check cluster --only drain --no-remedies").says("refused (hidden)");
+    assert_not_written(&folder, PASSWORD);
+}

@@ -288,7 +288,7 @@ impl Host {
             return self.say(Kind::Passed, &format!("✓ {message}"));
         }
         let place = self.in_source(place);
-        let said = self.say(Kind::Failed, &format!("✗ {message}   {}:{}", place.file, place.line));
+        let said = self.say_failed(expected, remark, &place);
         self.checks.failed.push(FailedCheck { at, message, expected: expected.to_owned(), place, since });
         said
     }

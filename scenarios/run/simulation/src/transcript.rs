@@ -50,6 +50,8 @@ pub struct Transcript {
     parts: Vec<Part>,
     /// By the number of the entry.
     meanings: BTreeMap<usize, Meaning>,
+    /// For each entry that quotes values of the script, its text without them.
+    without_values: BTreeMap<usize, String>,
     /// The line of the page whose step is being carried out; 0 if none is.
     line: usize,
 }
@@ -126,6 +128,16 @@ impl Transcript {
     /// `number` counts the [entries](Self::entries) from 0.
     pub fn find_meaning(&self, number: usize) -> Option<&Meaning> {
         self.meanings.get(&number)
+    }
+
+    /// Notes what stands for the last entry if the values that it quotes may be private.
+    pub fn set_text_without_values(&mut self, text: String) {
+        let last = self.parts.len().checked_sub(1).expect("an entry comes before its other text");
+        self.without_values.insert(last, text);
+    }
+
+    pub fn find_text_without_values(&self, number: usize) -> Option<&str> {
+        self.without_values.get(&number).map(String::as_str)
     }
 
     /// Appends `text` and returns its lines with their stamps.

@@ -115,6 +115,11 @@ impl Subject<'_> {
         let mask = Mask::union([run.mask(), &origins.make_mask()]);
         run.session.iter_mut().for_each(|session| session.set_mask(mask.clone()));
 
+        // No mask would find a value that the script has computed from a password.
+        for check in run.checks.failed.iter_mut().filter(|_| !mask.is_empty()) {
+            check.message.clone_from(&check.expected);
+        }
+
         let outcomes = run.page.iter().flat_map(|page| page.outcomes.values());
         let failed =
             run.notices.failed.iter().map(|it| format!("`{}` fails: {} ({})", it.command, it.message, it.place));

@@ -21,7 +21,9 @@ impl UserFiles {
         let mut has_unpublished = false;
         for (path, status) in self.classify_inputs(inputs, script_folder) {
             let input = &inputs[path];
-            if status == GitStatus::Tracked {
+            // A module is a part of the script, which is published even before it is committed.
+            let is_script = status != GitStatus::Ignored && path.extension().is_some_and(|ending| ending == "rhai");
+            if status == GitStatus::Tracked || is_script {
                 let content = self.content(&input.real, LARGEST_TEXT).unwrap_or_default();
                 origins.add_published(&decode(content).unwrap_or_default());
                 continue;

@@ -3,13 +3,17 @@
 //! The values of Secret objects never reach a simulation. But rendering copies some of them into other objects, as it
 //! does with the values of `--set` and of ignored files. A message of the API server may quote them from there.
 
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 
+use host_files::GitStatus;
 use private_text::{HIDDEN, Mask, Origins};
 use regex::{Captures, Regex};
 use serde_json::Value;
 
-use super::rendered::Object;
+use super::rendered::{Object, Tool};
+use super::tree::Tree;
 
 /// Like the record of the files that were read, this belongs to the process. No run reads it.
 static NOTED: Mutex<Noted> = Mutex::new(Noted { origins: Origins::new(), has_values: false, mask: None });
@@ -26,7 +30,7 @@ static PARAMETER: LazyLock<Regex> = LazyLock::new(|| {
 
 struct Noted {
     origins: Origins,
-    /// Whether a chart has got values that are private unless it puts them into ordinary fields.
+    /// Whether there are values that are private unless they get into ordinary fields.
     has_values: bool,
     /// `None` if it is outdated.
     mask: Option<Mask>,
@@ -48,7 +52,7 @@ pub fn hide_in_urls(text: &str) -> String {
     PARAMETER.replace_all(&USER.replace_all(text, hide_user), format!("${{name}}{HIDDEN}")).into_owned()
 }
 
-/// Notes the values that a chart gets from `--set` or from an ignored file.
+/// Notes the values that come from `--set` or from an ignored file.
 pub(super) fn note_values(add: impl FnOnce(&mut Origins)) {
     let mut noted = lock_noted();
     add(&mut noted.origins);
@@ -56,7 +60,7 @@ pub(super) fn note_values(add: impl FnOnce(&mut Origins)) {
     noted.mask = None;
 }
 
-/// Notes what a chart has printed, so that values in names, images and other ordinary fields stay readable.
+/// Notes what is rendered, so that values in names, images and other ordinary fields stay readable.
 pub(super) fn note_objects(objects: &[Object]) {
     let mut noted = lock_noted();
     if noted.has_values {
@@ -65,6 +69,28 @@ pub(super) fn note_objects(objects: &[Object]) {
         }
         noted.mask = None;
     }
+}
+
+/// Notes the free fields of the objects that stand in a file which git ignores.
+pub(super) fn note_ignored_manifests(tree: &Tree, objects: &[&Object]) {
+    let plain = objects.iter().filter(|object| object.origin.tool != Tool::Helm && object.kind() != "Secret");
+    let files = BTreeSet::from_iter(plain.clone().map(|object| &object.origin.file));
+    let statuses = classify(tree, files.iter().map(|file| tree.unshown(file)));
+    for (file, _) in files.into_iter().zip(statuses).filter(|(_, status)| *status == GitStatus::Ignored) {
+        for object in plain.clone().filter(|object| object.origin.file == *file) {
+            note_values(|origins| origins.add_ignored_object(&object.value));
+        }
+    }
+}
+
+/// Whether the values in a file are private.
+pub(super) fn may_be_ignored(tree: &Tree, path: &Path) -> bool {
+    classify(tree, [path.to_owned()])[0].may_be_ignored()
+}
+
+fn classify(tree: &Tree, paths: impl IntoIterator<Item = PathBuf>) -> Vec<GitStatus> {
+    let real = Vec::from_iter(paths.into_iter().map(|path| tree.files.resolved(&path)));
+    tree.files.classify(&real, &tree.unshown(Path::new(".")))
 }
 
 /// Notes a text that no report may have.

@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::accounting::Usage;
 use super::charts::{self, CHART, is_chart};
+use super::credentials::{note_ignored_manifests, note_objects};
 use super::definitions::add_custom_resources;
 use super::environments::{self, Unit};
 use super::error::{Cause, RenderError};
@@ -520,6 +521,8 @@ impl Discovery<'_> {
 
         self.remove_parts(&mut done);
         mark_subcharts(&mut done);
+        note_ignored_manifests(self.tree, &Vec::from_iter(done.iter().flat_map(|it| &it.unit.rendered.objects)));
+        done.iter().for_each(|candidate| note_objects(&candidate.unit.rendered.objects));
         Ok(done)
     }
 

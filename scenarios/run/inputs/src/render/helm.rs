@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::accounting::Usage;
 use super::charts::{self, CHART, Chart};
-use super::credentials::{note_objects, note_values};
+use super::credentials::{may_be_ignored, note_objects, note_values};
 use super::error::{Rejection, RenderError};
 use super::helm_failure::HelmFailure;
 use super::options::Options;
@@ -97,7 +97,7 @@ impl HelmCall {
 
     pub fn add_file(&mut self, tree: &mut Tree, path: &Path) -> Result<(), RenderError> {
         let text = tree.text(path, Role::File)?;
-        if tree.files.classify(&[tree.files.resolved(path)], &tree.unshown(Path::new(".")))[0].may_be_ignored() {
+        if may_be_ignored(tree, path) {
             // The file may have several values in one line.
             let values = api::yaml_document(&text).map(|values| values.to_string());
             note_values(|origins| add_ignored_file(values.as_ref().unwrap_or(&text), origins));

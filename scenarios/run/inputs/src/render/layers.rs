@@ -13,7 +13,7 @@ use kubectl::{FROM_HELM, KUSTOMIZATIONS, is_remote_resource};
 use serde_json::{Map, Value, json};
 
 use super::charts::{self, Wanted, is_chart};
-use super::credentials::note_stray_lines;
+use super::credentials::{may_be_ignored, note_stray_lines, note_values};
 use super::error::{Cause, RenderError};
 use super::helm::HelmCall;
 use super::kustomize::can_build;
@@ -295,7 +295,11 @@ impl<'a> Layers<'a> {
                 self.manifests.insert(path.clone());
             }
             if let Some(content) = self.files.get(&path).filter(|_| field.starts_with("env")) {
-                note_stray_lines(&decode_lossy(content));
+                let content = decode_lossy(content);
+                note_stray_lines(&content);
+                if may_be_ignored(self.tree, &path) {
+                    note_values(|origins| origins.add_ignored_text(&content));
+                }
             }
         }
         Ok(())

@@ -37,6 +37,8 @@ pub(super) enum Postponed {
     },
     /// Of the line before it.
     Meaning(Meaning),
+    /// The line before it, without the values that it quotes.
+    WithoutValues(String),
     Verdict {
         process: Option<ProcessId>,
         command: String,
@@ -122,7 +124,7 @@ impl Host {
             return self.report_now(what);
         };
         let is_own = match &what {
-            Postponed::Meaning(_) => attempt.waiting.last().is_some_and(|line| line.is_own),
+            Postponed::Meaning(_) | Postponed::WithoutValues(_) => attempt.waiting.last().is_some_and(|it| it.is_own),
             _ => is_foreground && attempt.nested == self.nested,
         };
         if let Postponed::Line { text, .. } = &what {
@@ -140,6 +142,7 @@ impl Host {
                 }
             }
             Postponed::Meaning(meaning) => self.transcript.explain_last_entry(meaning),
+            Postponed::WithoutValues(text) => self.transcript.set_text_without_values(text),
             Postponed::Verdict { process, command, exit, place, result } => {
                 self.judge_exit(process, &command, &exit, place, result)?;
             }

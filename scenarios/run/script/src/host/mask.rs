@@ -4,11 +4,13 @@
 //! track, or a real program, which gets the user's environment.
 
 use inputs::files::Inputs;
-use private_text::{Mask, Origins};
+use private_text::{HIDDEN, Mask, Origins};
 use simulation::session::Session;
 use simulation::transcript::{Kind, Meaning, Transcript};
 
-use super::Host;
+use super::attempts::Postponed;
+use super::{Host, hide_controls};
+use crate::errors::{Fallible, Place};
 use crate::imports::lock;
 
 impl Host {
@@ -22,11 +24,22 @@ impl Host {
         }
         if let Some(experiment) = &mut self.experiment {
             for call in &mut experiment.record.calls {
-                call.text = super::hide_controls(&mask.hide(&call.text));
+                call.text = hide_controls(&mask.hide(&call.text));
             }
             experiment.record.mask = mask.clone();
         }
         self.outline.mask = mask;
+    }
+
+    /// Says that an expectation has failed. If the run has private text, files lose the remark: no mask would find a
+    /// value that the script has computed from a password.
+    pub fn say_failed(&mut self, expected: &str, remark: &str, place: &Place) -> Fallible<()> {
+        let write_line = |remark: &str| format!("✗ {expected}{remark}   {}:{}", place.file, place.line);
+        self.say(Kind::Failed, &write_line(remark))?;
+        if remark.is_empty() {
+            return Ok(());
+        }
+        self.report(Postponed::WithoutValues(hide_controls(&write_line(&format!(" {HIDDEN}")))), false)
     }
 
     /// Draws without the private text so far. The sessions lose the mask afterwards, because the script reads them too.
@@ -67,13 +80,16 @@ impl Host {
             return Mask::NONE;
         }
 
-        for (_, value) in self.options.settings.iter().filter(|(name, _)| !self.options.varied.contains(name)) {
-            origins.add_setting(value);
-        }
-        if let Some(program) = &self.program {
-            for text in lock(&program.texts).values() {
-                origins.add_published(text);
+        for (name, value) in &self.options.settings {
+            if !self.options.varied.contains(name) || private_text::is_like_password(value) {
+                origins.add_setting(value);
             }
+        }
+        // Modules are among the files, since git may ignore one.
+        if let Some(program) = &self.program
+            && let Some(text) = lock(&program.texts).get(&*program.main)
+        {
+            origins.add_published(text);
         }
         for earlier in self.page.iter().flat_map(|following| &following.earlier) {
             origins.add_published(&earlier.script.text);
@@ -106,6 +122,7 @@ fn hide_in_transcript(transcript: &Transcript, mask: &Mask) -> Transcript {
     for (number, (line, entry)) in transcript.entries_with_lines().enumerate() {
         // `push` adds the blank line above a note again.
         let text = if entry.kind == Kind::Note { entry.text.trim_start_matches('\n') } else { &entry.text };
+        let text = transcript.find_text_without_values(number).unwrap_or(text);
         hidden.set_line(line);
         hidden.push(entry.at, entry.kind, &mask.hide_lines(text));
         match transcript.find_meaning(number) {
