@@ -4,6 +4,7 @@
 //! [`MemoryDisk`]. Which paths a script may name is decided above this interface.
 
 pub mod accesses;
+mod git;
 mod memory;
 pub mod own_command;
 pub mod program;

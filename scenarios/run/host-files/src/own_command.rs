@@ -11,8 +11,8 @@ use std::time::{Duration, SystemTime};
 use diagnostics::PathText;
 use tempfile::TempDir;
 
+use crate::git::run_git;
 use crate::program::{Program, ProgramError};
-use crate::revision::run_git;
 use crate::signals::Deferral;
 use crate::{Disk, Entry, Links, RealDisk};
 

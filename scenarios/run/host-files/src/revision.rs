@@ -12,7 +12,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use diagnostics::{Diagnostic, PathText};
 
-use crate::program::{Call, Program, ProgramError, TIME_LIMIT, brief};
+use crate::git::{line, list, run_git};
+use crate::program::{Call, ProgramError, brief};
 use crate::{Disk, Entry, Links, RealDisk, TemporaryFile};
 
 /// The folder into which `wavetank fetch` downloads charts and other repositories.
@@ -441,20 +442,6 @@ fn read_sizes(root: &Path, commit: &str, ids: &[&String]) -> Result<BTreeMap<Str
         }
     }
     Ok(sizes)
-}
-
-pub(crate) fn run_git(folder: &Path, arguments: &[&str], input: &[u8]) -> Result<Vec<u8>, ProgramError> {
-    let mut command = Program::Git.prepare_offline_command()?;
-    Program::Git.output(command.arg("-C").arg(folder).args(arguments), input, TIME_LIMIT)
-}
-
-fn line(folder: &Path, arguments: &[&str]) -> Result<String, ProgramError> {
-    Ok(String::from_utf8_lossy(&run_git(folder, arguments, &[])?).trim_end_matches('\n').to_owned())
-}
-
-/// The output of a command with `-z`.
-pub(crate) fn list(folder: &Path, arguments: &[&str]) -> Result<Vec<String>, ProgramError> {
-    Ok(line(folder, arguments)?.split_terminator('\0').map(str::to_owned).collect())
 }
 
 /// The output of a command that prints a line for each line of its input.

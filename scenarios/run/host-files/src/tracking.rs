@@ -6,8 +6,8 @@ use std::sync::{Mutex, PoisonError};
 
 use diagnostics::PathText;
 
+use crate::git::list;
 use crate::program::ProgramError;
-use crate::revision::list;
 
 /// Maximum number of paths in one call of git. A command line on Windows has at most 32,767 characters.
 const MAX_PATHS: usize = 100;
