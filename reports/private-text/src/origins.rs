@@ -41,7 +41,8 @@ impl Origins {
     }
 
     pub fn add_secret(&mut self, value: &[u8]) {
-        if !value.trim_ascii().is_empty() {
+        // A hidden switch would match its opposite in a snapshot or a lesson.
+        if !matches!(value.trim_ascii(), b"" | b"true" | b"false") {
             self.secrets.insert(value.to_vec());
         }
     }

@@ -50,6 +50,11 @@ fn weak_values_and_the_keys_of_a_configuration_stay_in_a_file() {
 }
 
 #[test]
+fn a_switch_in_a_secret_is_not_private() {
+    assert_eq!(make_mask(&["true", "false\n"]), Mask::NONE);
+}
+
+#[test]
 fn masked_json_is_valid_and_lacks_the_value() {
     let signs = ["", "\"", "\\", "\\\\", "\\n", "\n", "n", "u00", "&amp;", "%41", "'", "\",", "\u{1}", "😀"];
     for before in signs {
