@@ -118,6 +118,7 @@ pub const PAGES: &[Script] = embedded!["":
     "lab/5-missing-parts.md",
     "lab/6-own-controller.md",
     "lab/7-clean-up.md",
+    "lab/8-lost-machine.md",
 ];
 
 /// Pages of exercises, in the order of their names.

@@ -28,7 +28,7 @@ const SCRIPTS: [(&str, &[&str]); 15] = [
 /// The figures of which the manual has a copy.
 const COPIED: [&str; 2] = ["apply", "breaks"];
 
-const LESSONS: [(&str, &[&str]); 7] = [
+const LESSONS: [(&str, &[&str]); 8] = [
     ("1-from-yaml-to-pod", &["apply", "invalid"]),
     ("2-controllers", &["loop"]),
     ("3-etcd", &["etcd-watch"]),
@@ -36,6 +36,7 @@ const LESSONS: [(&str, &[&str]); 7] = [
     ("5-missing-parts", &["without-scheduler", "without-controllers"]),
     ("6-own-controller", &["catch-up"]),
     ("7-clean-up", &["finalizer"]),
+    ("8-lost-machine", &["lost-machine"]),
 ];
 
 /// Each file that tells its reader to prove a cause, with the question and the start of the step that must be named.
@@ -133,7 +134,7 @@ fn the_reruns_that_the_lab_suggests_name_the_break() {
 #[expect(clippy::disallowed_methods, reason = "the lessons are in the checkout")]
 fn the_lessons_quote_what_why_answers() {
     let mut quotes = 0;
-    for file in ["4-scheduler.md", "5-missing-parts.md", "7-clean-up.md"] {
+    for file in ["4-scheduler.md", "5-missing-parts.md", "7-clean-up.md", "8-lost-machine.md"] {
         let lesson = std::fs::read_to_string(locate_lab().join(file)).unwrap();
         let transcript = run_without_warning(file).read("run/transcript.txt");
         for rest in lesson.split("<!-- wavetank: script: why(").skip(1) {
@@ -144,5 +145,5 @@ fn the_lessons_quote_what_why_answers() {
             quotes += 1;
         }
     }
-    assert_eq!(quotes, 4);
+    assert_eq!(quotes, 5);
 }
