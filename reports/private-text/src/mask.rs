@@ -25,7 +25,7 @@ pub const HIDDEN: &str = "(hidden)";
 const PIECE: usize = 12;
 /// A larger value is searched for in few encodings, to limit the memory. [bytes]
 const LARGE: usize = 16 << 10;
-/// A shorter value, such as `1`, is hidden only where it is the whole text. [bytes]
+/// A shorter value, such as `1`, is never hidden. [bytes]
 const SHORTEST_WORD: usize = 3;
 /// The characters around a password in a URL or a configuration file.
 const SEPARATORS: &[u8] = b" \t\r\n\"':=@,;&";
@@ -261,10 +261,6 @@ impl Patterns {
     fn find_in_text(&self, text: &[u8]) -> Vec<Range<usize>> {
         let mut found = [self.distinctive.locate(text), self.weak.locate(text), self.find_shortened(text)].concat();
         found.iter_mut().for_each(|place| widen_to_wrapped_line(text, place));
-        if self.short.contains(text.trim_ascii()) {
-            let start = text.len() - text.trim_ascii_start().len();
-            found.push(start..text.trim_ascii_end().len());
-        }
         for start in 0..text.len() {
             for end in start + SHORTEST_WORD..(start + SHORTEST).min(text.len() + 1) {
                 if is_whole_word(text, &(start..end)) && self.short.contains(&text[start..end]) {

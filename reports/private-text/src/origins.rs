@@ -41,8 +41,8 @@ impl Origins {
     }
 
     pub fn add_secret(&mut self, value: &[u8]) {
-        // A hidden switch would match its opposite in a snapshot or a lesson.
-        if !matches!(value.trim_ascii(), b"" | b"true" | b"false") {
+        // In a snapshot or a lesson, a hidden switch would match its opposite, and a hidden `3` any number of replicas.
+        if !matches!(value.trim_ascii(), [] | [_] | [_, _] | b"true" | b"false") {
             self.secrets.insert(value.to_vec());
         }
     }
@@ -134,8 +134,16 @@ impl Origins {
     }
 
     fn list_private_secrets(&self) -> impl Iterator<Item = &[u8]> {
-        let is_name = |secret: &[u8]| self.names.contains(String::from_utf8_lossy(secret).trim());
-        self.secrets.iter().map(Vec::as_slice).filter(move |secret| !is_name(secret) && !self.is_published(secret))
+        self.secrets
+            .iter()
+            .map(Vec::as_slice)
+            .filter(|secret| !self.is_in_cluster(secret) && !self.is_published(secret))
+    }
+
+    /// Whether a Secret has the name of an object, or a word or number such as `Running` that other fields have too.
+    fn is_in_cluster(&self, secret: &[u8]) -> bool {
+        let text = String::from_utf8_lossy(secret);
+        self.names.contains(text.trim()) || !is_distinctive(secret) && self.ordinary.contains(text.trim())
     }
 
     fn list_private<'a>(&'a self, texts: &'a BTreeSet<String>) -> impl Iterator<Item = &'a [u8]> {
@@ -196,6 +204,7 @@ impl Origins {
                     note(&mut self.fields, text);
                 }
             }
+            Value::Number(number) if !field.is_free => note(&mut self.ordinary, &number.to_string()),
             Value::String(text) => {
                 note(&mut self.ordinary, text);
                 if field.key == "image" {

@@ -21,7 +21,17 @@ fn a_value_is_hidden_in_free_text_in_each_spelling() {
         assert_eq!(mask.hide(&format!("<{text}>")), "<(hidden)>", "{text}");
     }
     assert_eq!(mask.hide("1 workshop, user=shop [115 104 111 112]"), "1 workshop, user=(hidden) [(hidden)]");
-    assert_eq!(mask.hide("1\n"), "(hidden)\n");
+    assert_eq!(mask.hide("1\n"), "1\n");
+}
+
+#[test]
+fn a_plain_value_of_a_secret_that_other_fields_have_too_is_no_wildcard() {
+    let mut origins = Origins::new();
+    for secret in ["5432", "Running", "8642", "tulip"] {
+        origins.add_secret(secret.as_bytes());
+    }
+    origins.add_object(&serde_json::json!({"kind": "Pod", "spec": {"port": 5432}, "status": {"phase": "Running"}}));
+    assert_eq!(origins.make_mask().hide("5432 Running 8642 tulip"), "5432 Running (hidden) (hidden)");
 }
 
 #[test]
