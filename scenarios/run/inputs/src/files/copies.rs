@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use host_files::revision::FETCHED;
 use host_files::{Entry, GitStatus, Links};
 use import::{Dump, SecretValues};
 
@@ -35,7 +36,10 @@ pub fn copies(files: &UserFiles, inputs: &Inputs, script_folder: &Path) -> BTree
         let Some(copy) = copies.get_mut(path) else { continue };
         match status {
             GitStatus::Ignored => *copy = Err(Refusal::Ignored),
-            GitStatus::Untracked if copy.as_ref().is_ok_and(|copy| copy.has_values_of_secrets(path)) => {
+            _ if inputs[path].real.iter().any(|name| name == FETCHED) => {}
+            GitStatus::Untracked | GitStatus::NoRepository
+                if copy.as_ref().is_ok_and(|copy| copy.has_values_of_secrets(path)) =>
+            {
                 *copy = Err(Refusal::Ignored);
             }
             GitStatus::Unknown(why) => *copy = Err(Refusal::NoAnswerOfGit(why)),
