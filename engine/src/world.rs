@@ -391,7 +391,7 @@ impl World {
             Event::Retry(request) => self.pass(to, cause, |world, out| world.retry(request, out)),
             Event::DropWatches(client) => self.drop_watches(client, cause),
             Event::Silence { client, server } => self.silence(client, server),
-            Event::Balancer(event) => self.balancer_event(event),
+            Event::Balancer(event) => balancer::handle(self, event),
 
             // Clients outside the cluster.
             Event::Outside(Delivery::WatchEnded { number: INSTALLER, .. }) => {

@@ -2,6 +2,7 @@
 
 use super::assumptions::Checks;
 use super::balancer::{Call, fail_request};
+use super::causes::commands::{find_obstacle_to_attempt, remember_attempt};
 use super::{World, api_clients};
 use apiserver::ApiServerEvent;
 use kernel::out::RecordId;
@@ -29,7 +30,7 @@ impl World {
         Checks::of(self).check_request(&request);
         let from = self.hosted.open(&request);
         if matches!(request.agent, Agent::Kubectl(_)) {
-            self.remember_attempt(request.number, cause);
+            remember_attempt(self, request.number, cause);
         }
         let event = Event::ApiServer(0, ApiServerEvent::Request(Box::new(request)));
         self.route(from, Endpoint::ApiServer(0), delay, Queued::to_any(event, self.or_present(cause)));
@@ -40,7 +41,7 @@ impl World {
     pub fn ask_health(&mut self, number: u64, path: &str, server: Option<u8>, cause: RecordId) {
         let from = Endpoint::Outside;
         let event = ApiServerEvent::Health { number, path: path.into() };
-        self.remember_attempt(number, cause);
+        remember_attempt(self, number, cause);
         let cause = self.or_present(cause);
         if self.apiservers.len() > 1 {
             return self.place_call(Call { from, named: server, leaves: self.now, event, cause });
@@ -85,7 +86,7 @@ impl World {
     pub fn note(&mut self, cause: RecordId, note: Note) -> RecordId {
         let has_failed = matches!(note.what, What::Exited { code } if code != 0);
         let record = self.trace.record(self.now, self.or_present(cause), note);
-        if has_failed && let Some(obstacle) = self.find_obstacle_to_attempt(cause) {
+        if has_failed && let Some(obstacle) = find_obstacle_to_attempt(self, cause) {
             self.trace.put_last_behind(obstacle);
         }
         record

@@ -44,32 +44,32 @@ impl World {
     pub fn count_hindered_connections(&self) -> u64 {
         self.balancer.dial_timers + self.balancer.turned_away
     }
+}
 
-    /// Sends the calls of a dial that has ended, or fails them.
-    pub(super) fn finish_dial(&mut self, dialed: Dialed) {
-        let (dial, reason) = match dialed {
-            Dialed::Waits => return,
-            Dialed::Connected(server, calls) => {
-                for call in calls {
-                    let (from, delay, queued) = Router::of(self).address(call, server);
-                    self.transmit(from, Endpoint::ApiServer(server), delay, queued);
-                }
-                return;
+/// Sends the calls of a dial that has ended, or fails them.
+pub(super) fn finish_dial(world: &mut World, dialed: Dialed) {
+    let (dial, reason) = match dialed {
+        Dialed::Waits => return,
+        Dialed::Connected(server, calls) => {
+            for call in calls {
+                let (from, delay, queued) = Router::of(world).address(call, server);
+                world.transmit(from, Endpoint::ApiServer(server), delay, queued);
             }
-            Dialed::NoServerIsUp(dial) => (dial, self.balancer.last_down),
-            Dialed::NoRetryIsLeft(dial) => {
-                let refused = dial.last.filter(|(_, port)| *port == Port::Closed);
-                let obstacle = refused.and_then(|(server, _)| find_obstacle_to_connection(self, dial.from, server));
-                (dial, obstacle)
-            }
-        };
-
-        for call in dial.calls {
-            let event = Event::delivery(call.from, fail_request(call.number(), Status::broken()));
-            let incarnation = self.processes.incarnation(call.from);
-            let at = call.leaves.max(self.now) + self.latency(Endpoint::Outside, call.from);
-            self.push(at, Endpoint::Outside, Queued { event, cause: reason.unwrap_or(call.cause), incarnation });
+            return;
         }
+        Dialed::NoServerIsUp(dial) => (dial, world.balancer.last_down),
+        Dialed::NoRetryIsLeft(dial) => {
+            let refused = dial.last.filter(|(_, port)| *port == Port::Closed);
+            let obstacle = refused.and_then(|(server, _)| find_obstacle_to_connection(world, dial.from, server));
+            (dial, obstacle)
+        }
+    };
+
+    for call in dial.calls {
+        let event = Event::delivery(call.from, fail_request(call.number(), Status::broken()));
+        let incarnation = world.processes.incarnation(call.from);
+        let at = call.leaves.max(world.now) + world.latency(Endpoint::Outside, call.from);
+        world.push(at, Endpoint::Outside, Queued { event, cause: reason.unwrap_or(call.cause), incarnation });
     }
 }
 
@@ -85,7 +85,7 @@ pub(super) fn continue_dial(world: &mut World, timer: u64) {
         }
     }
     let dialed = Router::of(world).attempt(dial);
-    world.finish_dial(dialed);
+    finish_dial(world, dialed);
 }
 
 impl Router<'_> {

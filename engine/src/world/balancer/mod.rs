@@ -140,7 +140,7 @@ impl World {
             self.transmit(from, Endpoint::ApiServer(server), delay, queued);
         } else {
             let dialed = router.connect(call);
-            self.finish_dial(dialed);
+            dialing::finish_dial(self, dialed);
         }
     }
 
@@ -154,13 +154,13 @@ impl World {
         let process = Process::ApiServer(server);
         self.is_running(process) && !self.is_hanging(process) && !self.network.is_cut(process.endpoint(), client)
     }
+}
 
-    pub(super) fn balancer_event(&mut self, event: BalancerEvent) {
-        match event {
-            BalancerEvent::Check(server) => checks::begin(self, server),
-            BalancerEvent::Checked { server, number, has_passed } => checks::end(self, server, number, has_passed),
-            BalancerEvent::Dial(timer) => dialing::continue_dial(self, timer),
-        }
+pub(super) fn handle(world: &mut World, event: BalancerEvent) {
+    match event {
+        BalancerEvent::Check(server) => checks::begin(world, server),
+        BalancerEvent::Checked { server, number, has_passed } => checks::end(world, server, number, has_passed),
+        BalancerEvent::Dial(timer) => dialing::continue_dial(world, timer),
     }
 }
 

@@ -30,23 +30,21 @@ impl Causes {
     }
 }
 
-impl World {
-    pub(in crate::world) fn remember_attempt(&mut self, number: u64, cause: RecordId) {
-        if !self.causes.are_wanted || keep_record(cause).is_none() {
-            return;
-        }
-        let attempts = &mut self.causes.attempts;
-        if attempts.len() == REMEMBERED {
-            attempts.pop_first();
-        }
-        attempts.insert(number, Attempt { cause, server: (self.apiservers.len() == 1).then_some(0) });
+pub(in crate::world) fn remember_attempt(world: &mut World, number: u64, cause: RecordId) {
+    if !world.causes.are_wanted || keep_record(cause).is_none() {
+        return;
     }
+    let attempts = &mut world.causes.attempts;
+    if attempts.len() == REMEMBERED {
+        attempts.pop_first();
+    }
+    attempts.insert(number, Attempt { cause, server: (world.apiservers.len() == 1).then_some(0) });
+}
 
-    /// What has kept the request with this cause from its answer.
-    pub(in crate::world) fn find_obstacle_to_attempt(&self, cause: RecordId) -> Option<RecordId> {
-        let attempt = self.causes.attempts.values().rfind(|attempt| attempt.cause == cause)?;
-        let Some(server) = attempt.server else { return self.balancer.last_down };
-        let explainer = Explainer::of(self);
-        explainer.find_obstacle_to_port(server).or_else(|| explainer.find_obstacle_to_storage(server))
-    }
+/// What has kept the request with this cause from its answer.
+pub(in crate::world) fn find_obstacle_to_attempt(world: &World, cause: RecordId) -> Option<RecordId> {
+    let attempt = world.causes.attempts.values().rfind(|attempt| attempt.cause == cause)?;
+    let Some(server) = attempt.server else { return world.balancer.last_down };
+    let explainer = Explainer::of(world);
+    explainer.find_obstacle_to_port(server).or_else(|| explainer.find_obstacle_to_storage(server))
 }

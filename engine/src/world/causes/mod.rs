@@ -6,7 +6,7 @@
 //!
 //! All this happens only with a full trace, and never changes a run.
 
-mod commands;
+pub(super) mod commands;
 mod deliveries;
 mod elections;
 mod handover;
