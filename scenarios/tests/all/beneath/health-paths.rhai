@@ -23,4 +23,4 @@ run_for("5s");
 look.call("5 s after SIGTERM");
 expect_eq(kubectl("create configmap late").code, 0, "writes work during the delay");
 run_for("15s");
-expect(kubectl("get --raw /livez").code != 0, "the server has ended after 20 s");
+expect(kubectl("get --raw /livez").code != 0, "the server has closed its port after 20 s");

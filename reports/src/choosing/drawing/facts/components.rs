@@ -286,7 +286,8 @@ pub(super) fn list_machines(setup: &Setup) -> Vec<Machine> {
     let count = setup.control_planes();
     let mut machines = Vec::new();
     for (node, spec) in (0..count).zip(&setup.nodes).filter(|_| count > 1) {
-        let all = (0..setup.etcd_members).map(process::Process::Etcd).chain(process::Process::control_plane(setup));
+        let member = setup.member_on(node).map(process::Process::Etcd);
+        let all = member.into_iter().chain(process::Process::control_plane(setup));
         let own = all.filter(|process| setup.machine_of(*process) == Some(node));
         machines.push(Machine { name: spec.name.to_string(), processes: own.map(|process| process.agent()).collect() });
     }

@@ -244,10 +244,11 @@ fn list_dependents(fault: &Fault, setup: &Setup) -> Vec<Target> {
     };
     let mut processes = Vec::new();
     for (number, node) in (0_u8..).zip(setup.nodes.iter().take(setup.control_planes() as usize)) {
+        let member = setup.member_on(number.into()).unwrap_or(number);
         if has(&[NoPower, ShutDown], Target::Node(node.name.to_string()))
-            || has(&[Down, Hang, FullDisk, Partition], Target::Etcd(number))
+            || has(&[Down, Hang, FullDisk, Partition], Target::Etcd(member))
         {
-            let all = Process::control_plane(setup).chain([Process::Etcd(number), Process::Kubelet(number.into())]);
+            let all = Process::control_plane(setup).chain([Process::Etcd(member), Process::Kubelet(number.into())]);
             processes.extend(all.filter(|process| setup.machine_of(*process) == Some(number.into())));
         }
     }

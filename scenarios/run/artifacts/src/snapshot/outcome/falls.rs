@@ -97,7 +97,7 @@ pub(super) fn find_silencing(account: &Account, node: &str, at: Nanos) -> Option
     // The kubelet of a control plane node uses its own server, and any other needs the balancer to reconnect.
     let own = (0..).zip(&account.server_nodes).find(|(_, name)| *name == node).map(|(number, _)| number);
     let takes_server = |fault: &Fault| match own {
-        Some(number) => stops_server(fault, number),
+        Some(number) => stops_server(account, fault, number),
         None => cuts_from_server(fault, &Target::Outside),
     };
     find_fault(account, *since, *since, silences).or_else(|| find_fault(account, *since, *since, takes_server))
@@ -115,12 +115,16 @@ fn cuts_from_server(fault: &Fault, client: &Target) -> bool {
 }
 
 /// Whether a fault keeps an API server from serving, or the member of etcd on its machine.
-fn stops_server(fault: &Fault, number: u8) -> bool {
+fn stops_server(account: &Account, fault: &Fault, number: u8) -> bool {
     use FaultKind::{BadLink, Down, FullDisk, Hang, Partition};
 
     let has = |kind, target: Target| list_targets(fault, kind).contains(&target);
+    let find_successor =
+        |member: &u8| account.replaced_members.iter().find(|(old, _)| old == member).map(|(_, new)| *new);
+    let stops =
+        |member| [Down, Hang, FullDisk, Partition, BadLink].into_iter().any(|kind| has(kind, Target::Etcd(member)));
     [Down, Hang].into_iter().any(|kind| has(kind, Target::ApiServer(number)))
-        || [Down, Hang, FullDisk, Partition, BadLink].into_iter().any(|kind| has(kind, Target::Etcd(number)))
+        || std::iter::successors(Some(number), find_successor).any(stops)
 }
 
 /// Whether a fault puts the pods of a node out of reach, and so perhaps a DNS server.

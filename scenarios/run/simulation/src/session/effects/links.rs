@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use wavetank_engine::World;
 use wavetank_engine::faults::{Fault, FaultId};
 use wavetank_engine::kernel::Endpoint;
-use wavetank_engine::setup::Setup;
+use wavetank_engine::process::Process;
 use wavetank_engine::world::faults::Struck;
 
 use crate::session::Session;
@@ -47,10 +48,10 @@ pub(in crate::session) fn note_mended_links(session: &mut Session) {
 
 /// What a fault of links has not met, and a hint.
 pub(super) fn name_missed(session: &Session, struck: &Struck) -> Option<(&'static str, &'static str)> {
-    let setup = session.world.setup();
+    let world = &session.world;
     let explain = |part: &Fault| {
         let [a, b] = list_ends(part)?;
-        explain_unused(setup, a, b).or_else(|| explain_unused(setup, b, a))
+        explain_unused(world, a, b).or_else(|| explain_unused(world, b, a))
     };
     if struck.parts.iter().all(|part| explain(part).is_some()) {
         return Some(("connection", explain(struck.parts.first()?)?));
@@ -72,18 +73,20 @@ fn list_ends(part: &Fault) -> Option<[Endpoint; 2]> {
 }
 
 /// Why a client never connects to a server, if that is so.
-fn explain_unused(setup: &Setup, client: Endpoint, server: Endpoint) -> Option<&'static str> {
+fn explain_unused(world: &World, client: Endpoint, server: Endpoint) -> Option<&'static str> {
     match (client, server) {
         (Endpoint::Outside, Endpoint::ApiServer(_) | Endpoint::Etcd(_)) => None,
         (Endpoint::Outside, _) => {
             Some("`outside` is the clients of the API servers and of etcd, and sends no `traffic`")
         }
         (Endpoint::ApiServer(number), Endpoint::Etcd(member)) => {
-            let is_other = setup.local_member(number).is_some_and(|own| own != member);
+            // An edited manifest may name other members.
+            let setup = world.find_next_setup(Process::ApiServer(number));
+            let is_other = setup.like.is_some() && !setup.members_of_server(number).contains(&member);
             is_other.then_some("with `like`, an API server uses only the member of etcd on its own machine")
         }
         (Endpoint::ControllerManager(_) | Endpoint::Scheduler(_), Endpoint::ApiServer(number)) => {
-            let is_other = setup.local_server(client).is_some_and(|own| own != number);
+            let is_other = world.setup().local_server(client).is_some_and(|own| own != number);
             is_other.then_some("with `like`, the control plane uses only the API server on its own machine")
         }
         _ => None,
