@@ -303,9 +303,8 @@ mod tests {
     #[test]
     fn a_server_without_etcd_is_neither_alive_nor_ready() {
         let ok = Answer::Json(Arc::new("ok".into()));
-        assert!(
-            matches!((verdict("/readyz", &[true, true], Stage::Serves), ok), (Ok(Answer::Json(a)), Answer::Json(b)) if a == b)
-        );
+        let ready = verdict("/readyz", &[true, true], Stage::Serves);
+        assert!(matches!((ready, ok), (Ok(Answer::Json(a)), Answer::Json(b)) if a == b));
         let Err(status) = verdict("/readyz", &[false, false], Stage::Serves) else { panic!("etcd is down") };
         let start =
             r#"an error on the server ("[+]ping ok\n[+]log ok\n[-]etcd failed: reason withheld\n[-]etcd-readiness"#;
