@@ -167,9 +167,9 @@ fn a_module_is_private_only_if_git_ignores_it() {
     git(&folder, "init -q");
     folder.write(".gitignore", "login.rhai\n");
     folder.write("login.rhai", &format!("export const WORD = \"{PASSWORD}\";\n"));
-    folder.write("shared.rhai", &format!("export const WORD = \"{OTHER}\";\n"));
-    let script = r#"import "login" as login; import "shared" as shared; cluster();
-        kubectl(`create secret generic db --from-literal=a=${login::WORD} --from-literal=b=${shared::WORD}`);"#;
+    folder.write("common.rhai", &format!("export const WORD = \"{OTHER}\";\n"));
+    let script = r#"import "login" as login; import "common" as common; cluster();
+        kubectl(`create secret generic db --from-literal=a=${login::WORD} --from-literal=b=${common::WORD}`);"#;
     folder.write("t.rhai", script);
     folder.run("run t.rhai --format transcript").ends(0);
     assert_not_written(&folder, PASSWORD);
