@@ -131,6 +131,8 @@ impl Reader {
         let number = |prefix| name.strip_prefix(prefix)?.parse().ok();
         None.or_else(|| number("kubectl#").map(Agent::Kubectl))
             .or_else(|| number("etcdctl#").map(Agent::Etcdctl))
+            // The header counts only the first members, and not those that have joined.
+            .or_else(|| name.strip_prefix("etcd-")?.parse().ok().map(Agent::Etcd))
             .or_else(|| number("load#").map(Agent::Load))
             .or_else(|| number("traffic#").map(Agent::Traffic))
     }
