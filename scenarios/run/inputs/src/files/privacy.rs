@@ -21,6 +21,8 @@ impl UserFiles {
         let mut has_unpublished = false;
         for (path, status) in self.classify_inputs(inputs, script_folder) {
             let input = &inputs[path];
+            // A setting may name the file.
+            origins.add_published(&path.to_string_lossy());
             // A module is a part of the script, which is published even before it is committed.
             let is_script = status != GitStatus::Ignored && path.extension().is_some_and(|ending| ending == "rhai");
             if status == GitStatus::Tracked || is_script {

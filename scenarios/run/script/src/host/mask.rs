@@ -91,6 +91,8 @@ impl Host {
         {
             origins.add_published(text);
         }
+        // A setting may choose a profile or a scheduler's strategy.
+        origins.add_object(&self.cluster_keys);
         for earlier in self.page.iter().flat_map(|following| &following.earlier) {
             origins.add_published(&earlier.script.text);
         }
