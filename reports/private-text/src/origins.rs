@@ -199,7 +199,7 @@ impl Origins {
             }
             // Kubernetes' messages stay, but they may quote a private value, which that does not make public.
             Value::String(_) if field.key == "message" && (!field.is_free || field.parent == "conditions") => {}
-            Value::String(text) if field.is_free => {
+            Value::String(text) if field.is_free && field.parent != "conditions" => {
                 if field.is_ignored && is_distinctive(text.as_bytes()) && !is_measure(text) {
                     note(&mut self.fields, text);
                 }

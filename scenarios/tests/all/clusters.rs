@@ -47,7 +47,8 @@ impl Folder {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(folder);
         let _ = fs::remove_dir_all(&folder);
         fs::create_dir_all(folder.join("bin")).unwrap();
-        fs::write(folder.join("my lab.rhai"), LAB).unwrap();
+        // The files for a cluster get a setting only if the script has its text.
+        fs::write(folder.join("my lab.rhai"), format!("{LAB}/* {TEXT} */\n")).unwrap();
         Folder(folder)
     }
 
@@ -152,7 +153,7 @@ fn a_missing_or_refusing_program_is_named_with_a_way_out() {
     folder.program("kubectl", "#!/bin/sh\necho 'Error (AlreadyExists): jobs \"c\" already exists' >&2; exit 1\n");
     folder.sweep(options).ends(2).says("kubectl delete -f c/kubernetes/sweep.yaml");
     fs::write(folder.0.join("large.yaml"), vec![b'#'; 1 << 20]).unwrap();
-    fs::write(folder.0.join("my lab.rhai"), format!("{LAB}kubectl(\"apply -f large.yaml\");")).unwrap();
+    fs::write(folder.0.join("my lab.rhai"), format!("{LAB}kubectl(\"apply -f large.yaml\"); /* {TEXT} */")).unwrap();
     folder
         .sweep("--on kubernetes --image a --volume b --out d")
         .ends(2)
@@ -165,7 +166,7 @@ fn a_missing_or_refusing_program_is_named_with_a_way_out() {
 fn kubernetes_accepts_the_manifest() {
     let folder = Folder::new("kubernetes");
     fs::write(folder.0.join("data.bin"), [0xff, 0xfe, 0]).unwrap();
-    fs::write(folder.0.join("my lab.rhai"), format!("{LAB}// data.bin")).unwrap();
+    fs::write(folder.0.join("my lab.rhai"), format!("{LAB}/* data.bin {TEXT} */")).unwrap();
     let options = "--memory 1G --time-limit 2h --tasks 3 --parallelism 2 --dry-run";
     let written = folder.sweep(&format!("--on kubernetes --image a --volume b --out c {options}")).ends(0);
     written

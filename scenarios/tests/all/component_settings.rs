@@ -9,7 +9,7 @@ cluster(#{ like: "kubeadm", nodes: 2, outcomes_only: true });
 let manifest = "/etc/kubernetes/manifests/kube-controller-manager.yaml";
 shell(`sed -i 's/--leader-elect=true/--node-monitor-grace-period=20s/' ${manifest}`);
 shell("ssh worker-1 'echo nodeLeaseDurationSeconds: 400 >> /var/lib/kubelet/config.yaml; systemctl restart kubelet'");
-run_for("75s");
+run_for("65s");
 expect(kubectl("get node worker-1").stdout.contains("NotReady"), "the edited kubelet renews too rarely");
 expect(!kubectl("get node worker-2").stdout.contains("NotReady"), "the other kubelet is as before");
 

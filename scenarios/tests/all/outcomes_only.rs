@@ -149,7 +149,8 @@ fn a_policy_that_refuses_heartbeats_takes_the_nodes_down() {
         apply(to_json(common + #{ kind: "ValidatingAdmissionPolicyBinding",
             spec: #{ policyName: "none", validationActions: ["Deny"] } }));
         run_for("2m");"#;
-    changes_alike(&both_ways("policy", "", script), "/nodes/worker-4/state", 1);
+    // The kubelet corrects its status each time, which counts as a heartbeat too.
+    changes_alike(&both_ways("policy", "", script), "/nodes/worker-4/state", 4);
 }
 
 #[test]

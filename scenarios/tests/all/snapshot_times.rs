@@ -254,7 +254,41 @@ fn a_fault_of_pods_that_lasts_much_longer_fails() {
         folder.run("test t.rhai --set length=16m").ends(1).says("m; before: for ≈");
         answers.push(outcome);
     }
-    insta::assert_snapshot!(answers.join("\n\n"), @"");
+    insta::assert_snapshot!(answers.join("\n\n"), @"
+    => deployment/web: 3 of 3 available
+    # fault
+    => deployment/web: not steadily available, down for ≈2m
+    => deployment/web: restarts: the container main exits with code 137
+    => deployment/web: 3 of 3 available, down for ≈10s
+
+    => deployment/web: 3 of 3 available
+    # fault
+    => deployment/web: not steadily available, short for ≈2m
+    => deployment/web: restarts: the container main exits with code 137
+    => deployment/web: 3 of 3 available, short for ≈10s
+
+    => deployment/web: 3 of 3 available
+    # fault
+    => deployment/web: 0 of 3 available, fewest 0, down for ≈1m30s
+    => deployment/web: waits: the readiness probe fails
+    => service/web: no endpoints
+    => deployment/web: 3 of 3 available, short for ≈10s, down for ≈5s
+    => service/web: has endpoints
+
+    => deployment/web: 3 of 3 available
+    # fault
+    => deployment/web: 0 of 3 available, fewest 0, short for ≈1m45s, down for ≈1m30s
+    => deployment/web: waits: the readiness probe fails
+    => service/web: no endpoints
+    => deployment/web: 3 of 3 available, short for ≈10s
+    => service/web: has endpoints
+
+    => deployment/web: 3 of 3 available
+    # fault
+    => deployment/web: not steadily available, short for ≈1m45s, down for ≈1m30s
+    => deployment/web: restarts: the container main is OOMKilled
+    => deployment/web: 3 of 3 available, short for ≈5s
+    ");
 }
 
 #[test]
@@ -272,7 +306,18 @@ fn an_outage_that_goes_on_after_another_action_keeps_its_time() {
         run_for(setting("length", "2m"));"#;
     let (folder, outcome) = record_losses(actions, &write_fragile_application());
     folder.run("test t.rhai --set length=16m").ends(1).says("no pod is available for ≈17m");
-    insta::assert_snapshot!(outcome, @"");
+    insta::assert_snapshot!(outcome, @"
+    => deployment/web: 3 of 3 available
+    => pod/web: available
+    # faults
+    => deployment/web: not steadily available, down for ≈1m
+    => deployment/web: restarts: the container main exits with code 137
+    => pod/web: not steadily available, down for ≈1m
+    => pod/web: restarts: the container web exits with code 137
+    # unrelated
+    => deployment/web: not steadily available, down for ≈2m45s
+    => pod/web: not steadily available, down for ≈2m45s
+    ");
 }
 
 #[test]
@@ -304,7 +349,42 @@ fn a_loss_that_shows_after_the_next_action_stands_under_its_fault() {
         }
         answers.push(outcome);
     }
-    insta::assert_snapshot!(answers.join("\n\n"), @"");
+    insta::assert_snapshot!(answers.join("\n\n"), @"
+    => deployment/web: 3 of 3 available
+    => traffic/web: no request lost
+    # fault
+    => deployment/web: 3 of 3 available, fewest 2, short for ≈5m [1 displaced]
+    => traffic/web: no request lost [1 displaced]
+    # next
+    => traffic/web: no request lost [1 displaced]
+
+    => deployment/web: 3 of 3 available
+    => traffic/web: no request lost
+    # fault
+    => deployment/web: 4 of 4 available, fewest 2, short for ≈5m [2 displaced]
+    => traffic/web: no request lost [2 displaced]
+    # next
+    => deployment/web: 4 of 4 available [2 displaced]
+    => traffic/web: no request lost [2 displaced]
+
+    => deployment/web: 3 of 3 available
+    => traffic/web: no request lost
+    # fault
+    => deployment/web: 3 of 3 available, fewest 2, short for ≈6m [1 displaced]
+    => traffic/web: some requests lost: a node has no power, ≈35% lost for ≈50s [1 displaced]
+    # next
+    => traffic/web: no further request lost [1 displaced]
+
+    => deployment/web: 3 of 3 available
+    => traffic/web: no request lost
+    # fault
+    => deployment/web: 0 of 3 available, fewest 0, down for ≈8m
+    => deployment/web: waits: the readiness probe fails
+    => service/web: no endpoints
+    => traffic/web: some requests lost: the Service has no ready endpoint, ≈100% lost for ≈8m
+    # next
+    => traffic/web: no further request lost
+    ");
 }
 
 #[test]

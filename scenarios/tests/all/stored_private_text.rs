@@ -28,7 +28,10 @@ fn git(folder: &Folder, line: &str) {
 fn a_setting_that_describes_the_cluster_or_names_a_file_stays_readable() {
     let folder = Folder::outside_of_repositories();
     folder.write("web-2.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: web}}");
-    folder.write("t.rhai", r#"cluster(#{ nodes: 1 }); kubectl(`apply -f ${setting("file", "")}`);"#);
+    folder.write(
+        "t.rhai",
+        r#"cluster(#{ profile: setting("profile", "laptop") }); kubectl(`apply -f ${setting("file", "")}`);"#,
+    );
     folder.run("test t.rhai --update --set profile=slow-disk --set file=web-2.yaml").ends(0);
     let snapshot = folder.read("t.snapshot");
     assert!(snapshot.contains("set file=web-2.yaml\nset profile=slow-disk\n"), "{snapshot}");

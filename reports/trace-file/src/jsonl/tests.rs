@@ -50,7 +50,7 @@ fn the_header_is_as_documented() {
     setup.nodes[0].labels.push(("topology.kubernetes.io/zone".into(), "a".into()));
     let header_of_run = Header::of(&setup, Instant::from_nanos(15_000_000_001));
     let pods = vec![PresentPod::default()];
-    let full = header(&Header { end: Some(5), last: Some(7), pods, ..header_of_run });
+    let full = header(&Header { end: Some(5), last: Some(7), pods, like: Some("kind".into()), ..header_of_run });
     assert!(full.contains(r#""seed":18446744073709551615,"shuffle_ties":9,"#), "{full}");
     assert!(full.contains(r#""epoch":"2026-01-01T00:00:15.000000001Z""#), "{full}");
     let full: BTreeMap<String, Value> = serde_json::from_str(&full).expect("the header is JSON");

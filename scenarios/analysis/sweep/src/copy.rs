@@ -113,17 +113,17 @@ mod tests {
             fs::write(folder.path().join(name), text).unwrap();
         }
         for (text, expected) in [
-            ("cluster(#{ from: \"dump\" }); kubectl(\"apply -f own.yaml\");", "dump/a.yaml Removed, own.yaml None"),
+            ("cluster(#{ from: \"dump\" }); kubectl(\"apply -f own.yaml\");", "dump/a.yaml Removed, own.yaml refused"),
             ("cluster(#{\n from: [\"./own.yaml\", \"dump/\"] });", "dump/a.yaml Removed, own.yaml Removed"),
             ("let f = \"own.yaml\"; cluster(#{ from: f });", "own.yaml Removed"),
             (
                 "cluster(#{ from: setting(\"d\", \"dump\") }); kubectl(\"apply -f own.yaml\");",
-                "dump/a.yaml Removed, own.yaml None",
+                "dump/a.yaml Removed, own.yaml refused",
             ),
             ("let d = \"dump\"; cluster(#{ from: d });", "dump/a.yaml Removed"),
             ("cluster(); shell(\"cat stored.yaml cut.json\");", "stored.yaml Removed"),
             ("cluster(); shell(\"ls -lR; echo own.yaml > stored.yaml\"); // dump/a.yaml", ""),
-            ("cluster(); shell(\"cp o*.yaml /tmp\");", "own.yaml None"),
+            ("cluster(); shell(\"cp o*.yaml /tmp\");", "own.yaml refused"),
         ] {
             let script = Script { name: "a.rhai".into(), folder: folder.path().into(), text: text.into() };
             let copies = run_and_copy(&script);

@@ -138,9 +138,7 @@ pub(crate) fn open(call: &Call<'_>) -> Fallible<()> {
         let earlier = host.page.as_ref().map_or_else(Vec::new, |following| following.earlier.clone());
         let desk = read_desk(&mut host, &files, &earlier);
         set_up_machine(&mut host, &files, desk);
-        if host.has_snapshot() {
-            CommandJournal(host.session()?).keep();
-        }
+        CommandJournal(host.session()?).keep();
     }
 
     let host = &mut *host;

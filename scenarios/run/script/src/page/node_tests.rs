@@ -158,7 +158,8 @@ fn a_backup_of_a_manifest_is_an_assumption_once_they_differ() {
 
 #[test]
 fn the_api_server_needs_the_port_of_etcd_and_its_clients_need_its_own() {
-    let change = |edit: &str| format!("sed '{edit}' /tmp/a > {MANIFESTS}/kube-apiserver.yaml; sleep 30");
+    // The old server takes its whole grace period.
+    let change = |edit: &str| format!("sed '{edit}' /tmp/a > {MANIFESTS}/kube-apiserver.yaml; sleep 60");
     expect(&[
         (&format!("cp {MANIFESTS}/kube-apiserver.yaml /tmp/a"), ""),
         (&change("s/:2379/:2378/"), ""),

@@ -171,7 +171,7 @@ fn the_writes_of_a_service_account_wait_for_seats_and_are_sent_again() {
 #[test]
 fn the_clients_of_a_lost_server_move_to_the_others() {
     with_agents(
-        "nodes: 10, api_servers: 3",
+        "nodes: 10, api_servers: 3, settings: #{ haproxy: #{ retries: 2 } }",
         r#"let clients = api_clients("deployment/web", #{ watch: "pods" }); run_for("30s");
         let before = recent().memory;
         crash("kube-apiserver-0"); crash("kube-apiserver-1"); run_for("1m");

@@ -1,6 +1,6 @@
 //! What the names of machines and `outside` strike, and where the address of a node leads.
 
-use super::{error_of, plain, report, transcript};
+use super::{error_of, plain, transcript};
 
 const THREE: &str = r#"cluster(#{ like: "kubeadm", etcd: 3, nodes: 1 });"#;
 const ONE: &str = r#"cluster(#{ like: "kubeadm", nodes: 2 });"#;
@@ -8,6 +8,10 @@ const ONE: &str = r#"cluster(#{ like: "kubeadm", nodes: 2 });"#;
 fn holds(cluster: &str, text: &str) {
     let shown = transcript(&format!("{cluster}\n{text}"));
     assert!(shown.contains('✓') && !shown.contains('✗'), "{shown}");
+}
+
+fn list_mistakes(text: &str) -> String {
+    plain(text).steps.without_effect.iter().map(|mistake| mistake.message.as_str()).collect()
 }
 
 #[test]
@@ -62,9 +66,9 @@ fn a_machine_hangs_with_its_pods_until_it_is_resumed_or_loses_power() {
 
 #[test]
 fn a_script_that_ends_before_a_hanging_machine_is_noticed_is_reported() {
-    let run =
-        plain(&format!(r#"{ONE} hang("node/worker-1"); run_for("5s"); expect(get("node/worker-1").ready, "ok");"#));
-    let said = format!("{}{}", report(&run), run.transcript.text());
+    let said = list_mistakes(&format!(
+        r#"{ONE} hang("node/worker-1"); run_for("5s"); expect(get("node/worker-1").ready, "ok");"#
+    ));
     assert!(said.contains("before the cluster noticed it"), "{said}");
 }
 
@@ -104,8 +108,7 @@ fn a_fault_of_links_that_carry_nothing_is_reported() {
         let text = format!(
             r#"{cluster} let it = {fault}; run_for("5s"); it.end(); expect(kubectl("get ns").code == 0, "ok");"#
         );
-        let run = plain(&text);
-        let said = format!("{}{}", report(&run), run.transcript.text());
+        let said = list_mistakes(&text);
         assert!(said.contains(missed), "{fault}: {said}");
     }
 }

@@ -61,6 +61,8 @@ pub(in crate::session) struct Client {
     typed: Option<Instant>,
     /// What the client does with files, if the machine keeps a journal.
     uses: Option<Uses>,
+    /// Whether the shell that has started it provides for its failure.
+    is_handled: bool,
 }
 
 #[derive(Clone, Default)]
@@ -99,7 +101,16 @@ impl Client {
     /// A call of kubectl that a program for clusters makes before its `rest`.
     pub(super) fn of_tool(request: u64, rest: Rest) -> Self {
         let caller = Caller::Program(request);
-        Client { caller, command: None, node: 0, cwd: String::new(), rest: Some(rest), typed: None, uses: None }
+        Client {
+            caller,
+            command: None,
+            node: 0,
+            cwd: String::new(),
+            rest: Some(rest),
+            typed: None,
+            uses: None,
+            is_handled: false,
+        }
     }
 
     /// The client's node and directory, if it was called on the reader's machine.
@@ -157,7 +168,13 @@ impl ClientIo<'_> {
     /// Makes a new process the client of a caller.
     pub(super) fn add(&mut self, process: ProcessId, caller: Caller, cwd: String) {
         let node = self.station.as_ref().map_or(0, |station| station.node);
-        self.clients.insert(process, Client { caller, command: None, node, cwd, rest: None, typed: None, uses: None });
+        let program = match (caller, &self.station) {
+            (Caller::Program(request), Some(station)) => station.machine.caller(request),
+            _ => None,
+        };
+        let is_handled = program.is_some_and(|program| program.is_failure_handled);
+        let client = Client { caller, command: None, node, cwd, rest: None, typed: None, uses: None, is_handled };
+        self.clients.insert(process, client);
     }
 
     /// Reports what is assumed for the URLs among kubectl's arguments. Reading them has no access to the world.
@@ -276,7 +293,7 @@ impl ClientIo<'_> {
             message: exit.stderr.clone(),
             errors: kubectl.report.errors.clone(),
             refusals: kubectl.report.refusals.clone(),
-            is_handled: station.machine.caller(request).is_some_and(|process| process.is_failure_handled),
+            is_handled: client.is_handled,
         });
         if (failure.is_some() || !changes.is_empty())
             && let Some(command) = station.find_command(request)
