@@ -200,6 +200,7 @@ impl Origins {
             // Kubernetes' messages stay, but they may quote a private value, which that does not make public.
             Value::String(_) if field.key == "message" && (!field.is_free || field.parent == "conditions") => {}
             Value::String(text) if field.is_free && field.parent != "conditions" => {
+                let text = remove_flag_name(text);
                 if field.is_ignored && is_distinctive(text.as_bytes()) && !is_measure(text) {
                     note(&mut self.fields, text);
                 }
@@ -264,6 +265,13 @@ fn note(texts: &mut BTreeSet<String>, text: &str) {
     if !texts.contains(text) {
         texts.insert(text.to_owned());
     }
+}
+
+/// The value of `--name=value`, and nothing of `--name`. Reports name the flags of a saved control plane.
+fn remove_flag_name(text: &str) -> &str {
+    let Some(flag) = text.strip_prefix("--") else { return text };
+    let rest = flag.trim_start_matches(|c: char| c.is_ascii_lowercase() || c == '-');
+    rest.strip_prefix(['=', ' ']).unwrap_or(if rest.is_empty() { "" } else { text })
 }
 
 /// What follows the key in a line, without quotes and comment. A line without a key is a value as a whole.

@@ -25,6 +25,14 @@ fn a_value_is_hidden_in_free_text_in_each_spelling() {
 }
 
 #[test]
+fn the_names_of_a_saved_pods_flags_are_not_private() {
+    let mut origins = Origins::new();
+    origins.add_ignored_object(&serde_json::json!({"args": ["--kube-api-qps=2.5", "--requirepass", "--key=Tulip7x9"]}));
+    let hidden = origins.make_mask().hide("--kube-api-qps=2.5 --requirepass --key=Tulip7x9");
+    assert_eq!(hidden, "--kube-api-qps=2.5 --requirepass --key=(hidden)");
+}
+
+#[test]
 fn a_plain_value_of_a_secret_that_other_fields_have_too_is_no_wildcard() {
     let mut origins = Origins::new();
     for secret in ["5432", "Running", "8642", "tulip"] {

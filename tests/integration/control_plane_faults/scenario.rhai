@@ -8,11 +8,12 @@ for component in ["kube-controller-manager", "kube-scheduler"] {
     if leader(component) != chosen {
         let rivals = [`${component}-0`, `${component}-1`, `${component}-2`].filter(|name| name != chosen);
         during("25s", || terminate(rivals));
+        run_for("25s");
     }
 }
 for member in etcdctl("member list").stdout.split("\n") {
     if member.contains(`//${servers[plan.leaders.etcd]}:`) && leader("etcd") != `etcd-${plan.leaders.etcd}` {
-        let endpoints = `${servers[0]}:2379,${servers[1]}:2379,${servers[2]}:2379`;
+        let endpoints = `https://${servers[0]}:2379,https://${servers[1]}:2379,https://${servers[2]}:2379`;
         etcdctl(`move-leader ${member.split(",")[0]} --endpoints=${endpoints}`);
     }
 }
