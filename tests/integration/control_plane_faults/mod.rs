@@ -18,7 +18,36 @@ const SEEDS: std::ops::RangeInclusive<u64> = 1..=5;
 fn faults_agree_with_a_real_control_plane() {
     let recordings = Recording::read_all();
     let verdicts: Vec<String> = recordings.par_iter().map(judge).collect();
-    insta::assert_snapshot!(verdicts.join("\n"), @"");
+    insta::assert_snapshot!(verdicts.join("\n"), @"
+    power agrees
+    isolated agrees
+    link agrees
+    no-clients agrees
+    member-killed agrees
+    member-frozen agrees
+    two-members agrees
+    server-killed agrees
+    server-frozen agrees
+    server-sigterm agrees
+    leader-frozen agrees
+    harmless agrees
+    liveness agrees
+    split agrees
+    short agrees
+    lossy-machine differs
+      UnhealthyFrom(livez-1): real [23], simulated 5
+      UnhealthyFrom(livez-2): real [11], simulated 25
+      UnhealthyFrom(readyz-2): real [10], simulated 4
+      UnhealthyUntil(livez-2): real [17], simulated 37
+      UnhealthyUntil(readyz-2): real [16], simulated 36
+      DisturbedRequests(): real [51], simulated 90
+    lossy-clients differs
+      DisturbedRequests(): real [16], simulated 1
+    mute-machine agrees
+    mute-to-clients agrees
+    machine-frozen agrees
+    two-servers agrees
+    ");
 }
 
 /// The name of the recording, and the differences of the closest seed.
