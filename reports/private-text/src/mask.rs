@@ -211,10 +211,10 @@ impl Patterns {
             self.weak.insert(line.trim_ascii());
         }
         for part in value.split(|byte| SEPARATORS.contains(byte)).filter(|part| part.len() >= SHORTEST_PART) {
-            // A part without a digit may be a key, such as `apiVersion`.
+            // A part without a digit may be a key, such as `apiVersion`. Reports name keys such as `--kube-api-qps`.
             if part.iter().any(u8::is_ascii_digit) && is_distinctive(part) {
                 self.distinctive.insert(part);
-            } else if !part.iter().all(u8::is_ascii_lowercase) {
+            } else if !part.iter().all(|byte| byte.is_ascii_lowercase() || *byte == b'-' && part.starts_with(b"--")) {
                 self.weak.insert(part);
             }
             for piece in part.as_chunks::<PIECE>().0.iter().chain(part.last_chunk::<PIECE>()) {

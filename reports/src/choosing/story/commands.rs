@@ -94,7 +94,7 @@ pub(super) fn explain(log: &Log<'_>, verb: &str, question: &Question<'_>) -> Res
 
 /// In the order of their first commands.
 fn list_groups(log: &Log<'_>, verb: &str) -> Vec<Vec<Case>> {
-    let mut groups: BTreeMap<(bool, Symptom, Option<u8>, Option<Place>), Vec<Case>> = BTreeMap::new();
+    let mut groups: BTreeMap<_, Vec<Case>> = BTreeMap::new();
     for &(start, exit) in &log.commands {
         let Act::Command(_, command) = &log.entry(start).act else { continue };
         if (verb.is_empty() || name_action(command) == verb)
