@@ -103,6 +103,11 @@ pub enum Fault {
 }
 
 impl Fault {
+    /// Whether it slows all processes of a machine. Each event then takes time, also those that a fast path leaves out.
+    pub(super) fn slows_machine(&self) -> bool {
+        matches!(self, Fault::Cpu { server, .. } if server.starts_with("node/"))
+    }
+
     /// Starts the fault. The error says that this is not possible now: a stopped process, for example, cannot be
     /// killed.
     pub fn begin(&self, session: &mut Session) -> Result<String, Diagnostic> {

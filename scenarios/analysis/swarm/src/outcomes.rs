@@ -118,7 +118,9 @@ fn is_comparable(step: &Step) -> bool {
         Fault::Overload { .. } | Fault::FullDisk(_) => false,
         // Which messages are lost depends on their numbers. Only a node's own link carries nothing of what rests.
         Fault::Link { from, to, loss: 1.., .. } => from.starts_with("worker") || to.starts_with("worker"),
-        _ => true,
+        // Clients leave one of several servers with their next request, and its order decides where they go.
+        Fault::Terminate(process) => !process.starts_with("kube-apiserver-"),
+        _ => !fault.slows_machine(),
     }
 }
 

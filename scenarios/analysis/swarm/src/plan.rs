@@ -80,6 +80,10 @@ impl Plan {
         Plan { cluster, steps }
     }
 
+    pub(super) fn slows_machine(&self) -> bool {
+        self.steps.iter().any(|step| matches!(&step.action, Action::Begin(fault) if fault.slows_machine()))
+    }
+
     /// The names of the steps, without duplicates, in the order of the plan.
     pub fn names(&self) -> Vec<String> {
         let mut names: Vec<String> = Vec::new();

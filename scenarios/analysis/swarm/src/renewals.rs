@@ -25,7 +25,7 @@ pub(super) const COMPARISON: Comparison =
 /// Whether renewals can take one step in the plan's cluster. Near its limits, a server's load at the very instant of a
 /// renewal decides what waits.
 fn are_short(plan: &Plan) -> bool {
-    plan.steps.iter().all(|step| step.kind != OVERLOAD)
+    plan.steps.iter().all(|step| step.kind != OVERLOAD) && !plan.slows_machine()
 }
 
 fn session(plan: &Plan, every_renewal: bool) -> Result<Session, String> {
