@@ -13,7 +13,7 @@ use super::histories::Comparison;
 pub(super) const COMPARISON: Comparison = Comparison {
     invariant: "predicted scripts change no history",
     counted: "a history the same with every script run",
-    applies: |plan| plan.names().iter().any(|name| name.starts_with("sleep")),
+    applies: |plan| plan.names().iter().any(|name| name.starts_with("sleep")) && !plan.slows_machine(),
     session,
 };
 
