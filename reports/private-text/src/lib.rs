@@ -11,7 +11,6 @@ mod spellings;
 #[cfg(test)]
 mod tests;
 
-pub use fields::is_like_password;
 pub use mask::{HIDDEN, Mask};
 pub use origins::Origins;
 pub use spellings::{Spellings, list_spellings};

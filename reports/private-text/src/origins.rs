@@ -54,6 +54,13 @@ impl Origins {
         }
     }
 
+    /// The same for one of a sweep's several values. A plain word such as `spread` stays, to name its row.
+    pub fn add_varied_setting(&mut self, value: &str) {
+        if is_distinctive(value.as_bytes()) {
+            self.add_setting(value);
+        }
+    }
+
     /// Adds the values of a Secret, and notes the ordinary fields of any object as public.
     pub fn add_object(&mut self, object: &Value) {
         self.read_object(object, false);
@@ -188,7 +195,8 @@ impl Origins {
     }
 
     fn read_field(&mut self, mut field: Field<'_>, value: &Value) {
-        field.is_free |= is_free_field(field.parent, field.key);
+        // The `args` of a scheduler's plugin have a schema.
+        field.is_free |= is_free_field(field.parent, field.key) && field.parent != "pluginConfig";
         note(&mut self.ordinary, field.key);
         match value {
             Value::Array(items) => items.iter().for_each(|item| self.read_field(field, item)),

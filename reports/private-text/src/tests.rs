@@ -4,7 +4,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{Mask, Origins, is_like_password};
+use crate::{Mask, Origins};
 
 fn make_mask(secrets: &[&str]) -> Mask {
     let mut origins = Origins::new();
@@ -183,11 +183,11 @@ fn a_key_in_wrapped_base64_is_hidden_and_its_published_certificate_is_not() {
 }
 
 #[test]
-fn names_of_files_machines_and_policies_are_not_like_passwords() {
-    for text in ["Tulip7Harbour", "db://app:Summer2026@db", "9f86d081884c7d659a2f"] {
-        assert!(is_like_password(text), "{text}");
+fn a_varied_setting_is_private_unless_it_is_a_plain_word_or_an_ordinary_field() {
+    let mut origins = Origins::new();
+    for value in ["rose-harbour-9", "spread", "MostAllocated"] {
+        origins.add_varied_setting(value);
     }
-    for text in ["workload12.csv", "m5.12xlarge", "Standard_D4s_v3", "LeastAllocated", "nginx:1.27", "eu-west-1a"] {
-        assert!(!is_like_password(text), "{text}");
-    }
+    origins.add_object(&json!({"pluginConfig": [{"args": {"scoringStrategy": {"type": "MostAllocated"}}}]}));
+    assert_eq!(origins.make_mask().hide("rose-harbour-9 spread MostAllocated"), "(hidden) spread MostAllocated");
 }

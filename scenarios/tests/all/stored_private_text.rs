@@ -192,7 +192,12 @@ fn a_module_is_private_only_if_git_ignores_it() {
 #[test]
 fn a_sweep_hides_varied_passwords_that_reach_no_secret() {
     let folder = Folder::outside_of_repositories();
-    folder.write("t.rhai", r#"cluster(); measure("length", setting("word", "").len() + setting("load", "").len());"#);
+    folder.write(
+        "t.rhai",
+        r#"cluster(); measure("length", setting("word", "").len() + shell(`cat ${setting("load", "")}`).stdout.len());"#,
+    );
+    folder.write("day1.csv", "1");
+    folder.write("day2.csv", "22");
     folder.run(&format!("sweep t.rhai --seed 1 --set word={PASSWORD},{OTHER} --set load=day1.csv,day2.csv")).ends(0);
     assert_not_written(&folder, PASSWORD);
     assert!(folder.read("out/t-sweep/sweep.txt").contains("load=day2.csv"));

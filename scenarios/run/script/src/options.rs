@@ -27,8 +27,7 @@ pub struct Options {
     pub until: Nanos,
     /// Values for the script's settings, in the order given; the last of a name wins.
     pub settings: Vec<(String, String)>,
-    /// The names of the settings that are the axes of a sweep. Its tables show their values, unless one goes into a
-    /// Secret or is like a password.
+    /// The names of the settings that are the axes of a sweep. Its tables also show values that are plain words.
     pub varied: Vec<String>,
     /// Limits on the script's resources.
     pub limits: Limits,

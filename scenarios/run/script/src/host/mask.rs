@@ -81,7 +81,9 @@ impl Host {
         }
 
         for (name, value) in &self.options.settings {
-            if !self.options.varied.contains(name) || private_text::is_like_password(value) {
+            if self.options.varied.contains(name) {
+                origins.add_varied_setting(value);
+            } else {
                 origins.add_setting(value);
             }
         }

@@ -97,6 +97,16 @@ fn outside_is_the_clients_and_only_has_links() {
 }
 
 #[test]
+fn a_later_fault_does_not_count_for_an_idle_fault_of_outside() {
+    let said = list_mistakes(&format!(
+        r#"{THREE} let idle = partition("outside", "control-plane-2"); run_for("1s"); idle.end(); run_for("1m");
+        crash("node/control-plane-3"); run_for("3s");
+        for n in 0..3 {{ expect(kubectl("get ns").code == 0, "another server answers"); }}"#
+    ));
+    assert!(said.contains("met no request"), "{said}");
+}
+
+#[test]
 fn a_fault_of_links_that_carry_nothing_is_reported() {
     for (cluster, fault, missed) in [
         (ONE, r#"partition("outside", "worker-1")"#, "met no connection"),

@@ -21,10 +21,17 @@ pub(super) struct Counts {
     after: Option<u64>,
     /// The connections that the balancer had hindered before its start.
     hindered: u64,
+    /// The same at the start of the first fault after its end, which may hinder connections too.
+    hindered_before_next: Option<u64>,
 }
 
 /// A fault has begun.
 pub(in crate::session) fn watch_links(session: &mut Session, id: FaultId) {
+    let hindered = session.world.count_hindered_connections();
+    for counts in session.effects.watched_links.values_mut().filter(|counts| counts.after.is_some()) {
+        counts.hindered_before_next.get_or_insert(hindered);
+    }
+
     let is_of_outside = |part: &Fault| list_ends(part).is_some_and(|ends| ends.contains(&Endpoint::Outside));
     let needs_request = session
         .world
@@ -32,8 +39,8 @@ pub(in crate::session) fn watch_links(session: &mut Session, id: FaultId) {
         .last()
         .is_some_and(|struck| struck.id == id && struck.parts.iter().all(is_of_outside));
     if needs_request && session.callers.is_unused() && session.processes.values().all(|it| it.exit.is_some()) {
-        let hindered = session.world.count_hindered_connections();
-        session.effects.watched_links.insert(id, Counts { first: session.next_request, after: None, hindered });
+        let counts = Counts { first: session.next_request, after: None, hindered, hindered_before_next: None };
+        session.effects.watched_links.insert(id, counts);
     }
 }
 
@@ -60,7 +67,7 @@ pub(super) fn name_missed(session: &Session, struck: &Struck) -> Option<(&'stati
     let counts = session.effects.watched_links.get(&struck.id)?;
     // The balancer's opinion of a server outlasts the fault, so a connection that suffers later counts too.
     let is_idle = counts.after.unwrap_or(session.next_request) == counts.first
-        && session.world.count_hindered_connections() == counts.hindered;
+        && counts.hindered_before_next.unwrap_or(world.count_hindered_connections()) == counts.hindered;
     let hint = "run kubectl while it lasts; functions such as `get` and `pods` send no request";
     (is_idle && session.world.api_clients(0).is_none()).then_some(("request", hint))
 }
