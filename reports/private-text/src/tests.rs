@@ -112,7 +112,7 @@ fn the_free_fields_of_an_ignored_object_are_private() {
 
     origins.add_ignored_object(&make_pod());
     let mut expected = make_pod();
-    expected["spec"]["containers"][0]["args"][0] = "(hidden)".into();
+    expected["spec"]["containers"][0]["args"][0] = "--password=(hidden)".into();
     expected["spec"]["containers"][0]["env"][0]["value"] = "(hidden)".into();
     expected["status"]["message"] = "Probe failed: (hidden)".into();
     assert_eq!(origins.make_mask().hide_in_data(make_pod()), expected);
